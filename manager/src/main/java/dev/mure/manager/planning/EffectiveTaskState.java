@@ -8,9 +8,13 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.regex.Pattern;
 
 /** Predicates on a task's state that also take its node into account. */
 public final class EffectiveTaskState {
+
+    private static final Pattern VOLUME_REFUSAL =
+            Pattern.compile("volume \\S+ (is outdated|cannot be checked|has (no|lost its|older) data) on this node");
 
     private EffectiveTaskState() {}
 
@@ -65,6 +69,14 @@ public final class EffectiveTaskState {
      */
     public static boolean timedOutOnRegistry(Task task) {
         return task.getStatus().getRegistryTrouble() && TaskStates.isTerminal(task);
+    }
+
+    /**
+     * True if the agent did not start the task because a volume lacks the expected data. This is not a failure of the
+     * task or its revision.
+     */
+    public static boolean wasRefusedItsVolume(Task task) {
+        return TaskStates.isTerminal(task) && VOLUME_REFUSAL.matcher(task.getStatus().getError()).lookingAt();
     }
 
     /**

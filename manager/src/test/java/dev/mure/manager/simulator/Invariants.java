@@ -82,7 +82,7 @@ final class Invariants {
                         mutation.getRemoveRevision().getServiceId(), mutation.getRemoveRevision().getNumber());
                 case PUT_OBJECT -> {
                     if (mutation.getPutObject().getVolumeMove().getPhase() == VolumeMove.Phase.SWITCHED) {
-                        volumes.onSwitched(mutation.getPutObject().getVolumeMove());
+                        volumes.onSwitched(mutation.getPutObject().getId(), mutation.getPutObject().getVolumeMove());
                     }
                     if (byUser) {
                         volumes.onReleased(mutation.getPutObject());
@@ -184,7 +184,10 @@ final class Invariants {
         if (blocking.size() == 1 && isStartedWithNewerTask(before, task, blocking.getFirst())) {
             return;
         }
-        if (blocking.size() == 1 && EffectiveTaskState.mayBeRunning(after, blocking.getFirst())) {
+        // A later plan in the same transaction may have stopped the serving task for a move.
+        if (blocking.size() == 1 && (EffectiveTaskState.mayBeRunning(after, blocking.getFirst())
+                || (SimulatedMoves.stopping(after, blocking.getFirst()).isPresent()
+                        && before.task(blocking.getFirst().getId()).filter(TaskStates::isDesired).isPresent()))) {
             startFirstTasks.add(task.getId());
             rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
@@ -198,7 +201,8 @@ final class Invariants {
         } else {
             rollouts.checkStart(before, after, task);
         }
-        if (task.getRestart().getNotBeforeClockMillis() > after.clockMillis()) {
+        if (task.getRestart().getNotBeforeClockMillis() > after.clockMillis()
+                && !new MoveFence(after).wasRestoredSinceFailure(task)) {
             assertThat(task).as("started before its restart delay is over").isNull();
         }
     }
@@ -223,8 +227,11 @@ final class Invariants {
         if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        if (new MoveFence(after).moveOf(task).filter(move -> move.getPhase() == VolumeMove.Phase.STOPPING
-                && (!service.hasJob() || move.getRestore().getForce())).isPresent()) {
+        // A move ignores the budget. It stops a job only if a forced restore had taken that job for lost.
+        Optional<VolumeMove> move = SimulatedMoves.stopping(after, task);
+        if (move.isPresent() && (service.hasJob()
+                ? move.get().getRestore().getForce()
+                : !slotOf(after, task).desiredTasks().isEmpty())) {
             return;
         }
         if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Simulates histories in which users also move and restore volumes. {@code -Dmure.sim.moves=N} sets how many, and
+ * Simulates histories in which users also move and restore volumes. {@code -Dmure.sim.moves=N} sets how many,
+ * {@code -Dmure.sim.moves.seed=N} the seed of the first, and
  * {@code -Dmure.sim.seed=N} replays one with a readable trace.
  */
 @Isolated("runs its histories on all cores")
@@ -21,6 +22,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 class MoveSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("mure.sim.moves", 120);
+    private static final long FIRST_SEED = Long.getLong("mure.sim.moves.seed", 1);
+    private static final int EXTRA_BATCH = 20;
+    private static final int MAX_EXTRA_HISTORIES = 1_000;
 
     @Test
     void dataNeverHasTwoWritersAndIsNeverStale() {
@@ -29,18 +33,26 @@ class MoveSimulationTest {
             System.out.println(run(singleSeed, true).traceOutput());
             return;
         }
-        Set<String> reached = LongStream.rangeClosed(1, HISTORIES).parallel().boxed()
-                .flatMap(seed -> run(seed, false).moves().orElseThrow().reached().stream()).collect(Collectors.toSet());
-
         List<String> expected = new ArrayList<>(List.of("move COMPLETED", "move CANCELLED", "restore COMPLETED",
-                "restore CANCELLED", "forced restore COMPLETED", "return COMPLETED"));
+                "restore CANCELLED", "forced restore COMPLETED", "return COMPLETED", "replacement CANCELLED"));
         for (String fault : SimulatedMoves.FAULTS) {
             Stream.of("COPYING", "PREPARING", "CATCHING_UP", "STOPPING", "FINISHING", "SWITCHED")
                     .forEach(phase -> expected.add("move " + phase + ' ' + fault));
             Stream.of("EXTRACTING", "COPYING", "PREPARING", "STOPPING", "SWITCHED")
                     .forEach(phase -> expected.add("restore " + phase + ' ' + fault));
         }
-        assertThat(expected).as("phases and faults that no history has reached").isSubsetOf(reached);
+        expected.removeAll(runAll(FIRST_SEED, HISTORIES));
+        // Any change of the planners changes the histories, so a rare combination may need more of them.
+        for (int extra = 0; !expected.isEmpty() && extra < MAX_EXTRA_HISTORIES; extra += EXTRA_BATCH) {
+            System.out.println("not reached in " + (HISTORIES + extra) + " histories: " + expected);
+            expected.removeAll(runAll(FIRST_SEED + HISTORIES + extra, EXTRA_BATCH));
+        }
+        assertThat(expected).as("phases and faults that no history has reached").isEmpty();
+    }
+
+    private static Set<String> runAll(long firstSeed, int count) {
+        return LongStream.range(firstSeed, firstSeed + count).parallel().boxed()
+                .flatMap(seed -> run(seed, false).moves().orElseThrow().reached().stream()).collect(Collectors.toSet());
     }
 
     private static Simulation run(long seed, boolean traced) {

@@ -94,17 +94,16 @@ final class Quiescence {
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
         MoveFence fence = new MoveFence(state);
-        if (slots.stream().flatMap(slot -> slot.desiredTasks().stream()).anyMatch(fence::holdsBack)) {
-            slots.stream().filter(slot -> !isExplained(state, slot))
-                    .forEach(slot -> problems.add(slot.id() + " has no explanation"));
-            return; // The move waits for a target that stays down.
-        }
-        rollout.filter(RolloutStates::isInProgress)
+        // A move that is left waits for a target that stays down. So do its slots, and an update of their service.
+        List<Slot> fenced =
+                slots.stream().filter(slot -> slot.desiredTasks().stream().anyMatch(fence::holdsBack)).toList();
+        boolean updateWaits = !fenced.isEmpty() && rollout.filter(RolloutStates::isInProgress).isPresent();
+        rollout.filter(update -> RolloutStates.isInProgress(update) && !updateWaits)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
         boolean mayBeOutdated = rollout.filter(RolloutStates::isPaused).isPresent();
         for (Slot slot : slots) {
             String pinnedNode = slot.tasks().getLast().getOnlyNodeId();
-            if (pinnedNode.isEmpty() || isUsable(state, pinnedNode)) {
+            if (!updateWaits && !fenced.contains(slot) && (pinnedNode.isEmpty() || isUsable(state, pinnedNode))) {
                 inspect(state, service, current, slot, mayBeOutdated, problems);
             }
             if (!isExplained(state, slot)) {

@@ -260,8 +260,8 @@ final class RolloutInvariants {
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
-        boolean delayedByMove =
-                new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
+        boolean delayedByMove = after.clockMillis() >= previous.getProgressDeadlineClockMillis()
+                && new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
         assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove)
                 .as("the deadline moves without progress")
                 .isTrue();

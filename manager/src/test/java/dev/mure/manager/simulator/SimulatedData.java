@@ -48,6 +48,8 @@ final class SimulatedData {
     private final Map<Place, Copy> mirrors = new HashMap<>();
     /** The volumes to which a mirror is on its way. */
     private final Set<Place> placeholders = new HashSet<>();
+    /** The volumes whose mirror has yet to be adopted, each with the id of its move. */
+    private final Map<Place, String> unadopted = new HashMap<>();
     /** The tasks that were lost with their node when a user forced a restore. */
     private final Set<String> forcedOut = new HashSet<>();
 
@@ -74,6 +76,7 @@ final class SimulatedData {
                             && state.task(container.task.getId()).filter(TaskStates::isDesired).isPresent();
             assertThat(!volumes.containsKey(place) && (placeholders.contains(place) || isRestoring))
                     .as("empty data: " + start).isFalse();
+            assertThat(unadopted).as("data not adopted: " + start).doesNotContainKey(place);
             Copy copy = volumes.computeIfAbsent(place, _ -> new Copy(new Lineage(), 0));
             for (SimulatedAgent other : simulation.agents()) {
                 Copy otherCopy = volumes.get(new Place(other.nodeId(), volume));
@@ -112,6 +115,9 @@ final class SimulatedData {
         for (String volume : move.getVolumesList()) {
             Optional<Copy> source = Optional.ofNullable(volumes.get(new Place(move.getSourceNodeId(), volume)));
             source.ifPresent(copy -> copy.superseded = true);
+            // Data that is taken back needs no adoption.
+            unadopted.compute(new Place(move.getTargetNodeId(), volume),
+                    (_, _) -> move.getUseOutdated() ? null : moveId);
             Lineage lineage = source.map(copy -> copy.lineage).orElseGet(Lineage::new);
             if (move.getUseOutdated()) {
                 volumes.put(new Place(move.getTargetNodeId(), volume), new Copy(lineage, ++lineage.latest));
@@ -155,6 +161,7 @@ final class SimulatedData {
                 if (adopted != null) {
                     assertThat(writers(nodeId, order.getVolume())).as("two writers: adoption of " + volume).isEmpty();
                     volumes.put(volume, adopted);
+                    unadopted.remove(volume, order.getOperationId());
                 }
             }
             default -> {}

@@ -4,6 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.MoveStart;
 import dev.mure.manager.operations.object.MoveVolume;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
@@ -14,6 +15,8 @@ import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
@@ -72,6 +75,13 @@ final class SimulatedMoves {
         return reached;
     }
 
+    /** Returns the move that is entitled to have shut down the task. */
+    static Optional<VolumeMove> stopping(ClusterState state, Task task) {
+        return new MoveFence(state).moveOf(task)
+                .filter(move -> move.getPhase() == Phase.STOPPING && move.getSourceNodeId().equals(task.getNodeId())
+                        && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN);
+    }
+
     void start(long faultMillis) {
         for (long at = 2_000; at < faultMillis; at += 1 + random.nextInt(2_000)) {
             simulation.timeline().after(at, () -> request(random.nextInt(12)));
@@ -109,7 +119,7 @@ final class SimulatedMoves {
         }
         String source = pick(current).getNodeId();
         if (kind == 0) {
-            decide((state, now) -> new CancelVolumeMove(volume.getName()).decide(state, now).mutations());
+            cancel(volume.getName());
         } else if (kind == 1) {
             move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).setUseOutdated(true));
         } else if (kind < 6) {
@@ -135,6 +145,20 @@ final class SimulatedMoves {
         }
     }
 
+    private void cancel(String volume) {
+        decide((state, now) -> new CancelVolumeMove(volume).decide(state, now).mutations());
+    }
+
+    /** Gives up on a target that has failed after the switch. */
+    private void replace(VolumeMove stuck) {
+        if (random.nextBoolean()) {
+            restore(stuck.getVolumes(0), stuck.getTargetNodeId(), "");
+        } else {
+            move(MoveVolumeRequest.newBuilder().setName(stuck.getVolumes(0)).setFrom(stuck.getTargetNodeId())
+                    .setUseOutdated(true));
+        }
+    }
+
     private void move(MoveVolumeRequest.Builder request) {
         decide((state, now) -> new MoveVolume(request.build(), "m" + ++lastId, "").decide(state, now).mutations());
     }
@@ -155,9 +179,7 @@ final class SimulatedMoves {
     private void decide(Request request) {
         simulation.withLeader(leader -> leader.decideForUser((state, now) -> {
             try {
-                List<Mutation> mutations = request.decide(state, now);
-                // A second mutation ends a stuck move. If its replacement is cancelled, only markers protect the target.
-                return mutations.size() > 1 ? List.of() : mutations;
+                return request.decide(state, now);
             } catch (RejectedException e) {
                 simulation.trace().log(() -> "refused: " + e.getMessage());
                 return List.of();
@@ -182,6 +204,12 @@ final class SimulatedMoves {
             if (move.getPhase() == Phase.SWITCHED) {
                 data.onSwitched(after, object.getName(), move);
             }
+            if (replacesStuckMove(after, object)) {
+                reached.add("replacement " + move.getPhase());
+                if (VolumeMoves.isActive(move) && random.nextInt(6) == 0) {
+                    simulation.timeline().after(0, () -> cancel(move.getVolumes(0)));
+                }
+            }
             if (!VolumeMoves.isActive(move)) {
                 data.onEnded(move);
                 reached.add((move.getRestore().getForce() ? "forced " : "") + kind(move) + ' ' + move.getPhase());
@@ -194,6 +222,12 @@ final class SimulatedMoves {
                 }
             }
         }
+    }
+
+    private static boolean replacesStuckMove(ClusterState state, NamedObject object) {
+        return VolumeMoves.all(state).stream().takeWhile(other -> !other.getId().equals(object.getId()))
+                .map(NamedObject::getVolumeMove).anyMatch(earlier -> earlier.getPhase() == Phase.SWITCHED
+                        && earlier.getVolumesList().contains(object.getVolumeMove().getVolumes(0)));
     }
 
     private static String kind(VolumeMove move) {
@@ -214,6 +248,9 @@ final class SimulatedMoves {
             reached.add(combination);
         } else if (victim.isPresent()) {
             victim.get().injectFault();
+            if (combination.endsWith("SWITCHED target")) {
+                simulation.timeline().after(2_000, () -> replace(move));
+            }
             reached.add(combination);
         }
     }

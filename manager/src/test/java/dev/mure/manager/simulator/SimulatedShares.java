@@ -7,7 +7,6 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.judging.Judges;
 import dev.mure.manager.planning.storage.LocalVolumes;
-import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
@@ -160,7 +159,7 @@ final class SimulatedShares {
                                 .filter(TaskStates::isDesired).allMatch(current::isUpToDate)
                         && !isPredecessorServing(after, task));
         boolean hasData = LocalVolumes.hasPersistentData(after.currentRevision(service).orElseThrow().getTask());
-        boolean moved = oldTasks.stream().anyMatch(new MoveFence(after)::holdsBack);
+        boolean moved = oldTasks.stream().anyMatch(task -> SimulatedMoves.stopping(after, task).isPresent());
         assertThat(allReplaced && !hasData && !moved)
                 .as("the last old task of %s stops during a share stage", service.getId())
                 .isFalse();

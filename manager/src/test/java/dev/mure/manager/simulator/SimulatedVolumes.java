@@ -50,6 +50,7 @@ final class SimulatedVolumes {
      * slot kept running on its node.
      */
     private final Set<SlotVolume> released = new HashSet<>();
+    private final Set<String> switchedMoves = new HashSet<>();
 
     SimulatedVolumes(long seed, boolean withMoves) {
         volumesEnabled = withMoves || seed % 4 == 3 || seed % 8 == 6;
@@ -137,7 +138,13 @@ final class SimulatedVolumes {
     }
 
     /** Handles a move that has switched: the slots' data is now on its target. */
-    void onSwitched(VolumeMove move) {
+    void onSwitched(String moveId, VolumeMove move) {
+        if (!switchedMoves.add(moveId) || move.getSourceNodeId().equals(move.getTargetNodeId())) {
+            return;
+        }
+        // The data that idle slots had on the target is set aside.
+        dataNodes.entrySet().removeIf(entry -> move.getVolumesList().contains(entry.getKey().volume)
+                && entry.getValue().equals(move.getTargetNodeId()));
         dataNodes.replaceAll((slotVolume, node) -> move.getVolumesList().contains(slotVolume.volume)
                 && node.equals(move.getSourceNodeId()) ? move.getTargetNodeId() : node);
     }

@@ -4,7 +4,6 @@ import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
-import dev.mure.manager.planning.storage.BackupNodes;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
@@ -16,7 +15,6 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -43,14 +41,9 @@ public final class MoveStart {
         if (move.getUseOutdated()) {
             move.setDeadlineClockMillis(nowMillis + VolumeMoves.PHASE_TIMEOUT_MILLIS);
         }
-        List<Mutation> mutations = new ArrayList<>();
-        for (NamedObject stuck : conflicts(state, request)) {
-            mutations.add(put(stuck.toBuilder().setVolumeMove(stuck.getVolumeMove().toBuilder()
-                    .setPhase(VolumeMove.Phase.CANCELLED).clearRetryClockMillis().setEndedClockMillis(nowMillis)
-                    .setCancelledByUser(true).setMessage("another copy takes its place"))));
-        }
-        mutations.add(put(NamedObject.newBuilder().setId(VolumeMoves.objectId(id)).setName(id).setVolumeMove(move)));
-        return mutations;
+        return List.of(Mutation.newBuilder()
+                .setPutObject(NamedObject.newBuilder().setId(VolumeMoves.objectId(id)).setName(id).setVolumeMove(move))
+                .build());
     }
 
     /** Returns the move as it would start, with its target and its first phase. */
@@ -102,7 +95,10 @@ public final class MoveStart {
                 .toList();
     }
 
-    /** True if the target does not adopt the data. No task has started on it, so another copy may take its place. */
+    /**
+     * True if the target does not adopt the data. No task has started on it, so another copy may take its place. The
+     * stuck move stands until then, because its replacement may be cancelled.
+     */
     private static boolean isStuck(ClusterState state, VolumeMove move) {
         return move.getPhase() == VolumeMove.Phase.SWITCHED
                 && (move.getFailures() > 0
@@ -130,28 +126,19 @@ public final class MoveStart {
             return Optional.empty();
         }
         if (move.hasRestore()) {
-            return findTransferProblem(state, move.getRestore().getNodeId());
+            return VolumeMoves.findTransferProblem(state, move.getRestore().getNodeId());
         }
         return source.isEmpty()
                 ? Optional.of("no node of the cluster has its current data: see 'mure volume ls'")
-                : findTransferProblem(state, move.getSourceNodeId());
-    }
-
-    private static Optional<String> findTransferProblem(ClusterState state, String nodeId) {
-        Node node = state.node(nodeId).orElseGet(Node::getDefaultInstance);
-        String name = VolumeMoves.nodeName(state, nodeId);
-        if (!HeldNodes.isReadyAndNotHeld(node)) {
-            return NodeUnavailability.of(node).map(reason -> reason.of(name));
-        }
-        return BackupNodes.findTransferProblem(node);
+                : VolumeMoves.findTransferProblem(state, move.getSourceNodeId());
     }
 
     private static Optional<String> findTargetProblem(ClusterState state, VolumeMove.Builder move) {
         Node target = state.node(move.getTargetNodeId()).orElseThrow();
         boolean inPlace = target.getId().equals(move.getSourceNodeId());
         return NodeUnavailability.of(target).map(reason -> reason.of(target.getName()))
-                .or(() -> findTransferProblem(state, target.getId()))
-                .or(() -> MoveUsers.findProblem(state, move))
+                .or(() -> VolumeMoves.findTransferProblem(state, target.getId()))
+                .or(() -> MoveUsers.findProblem(state, move, false))
                 .or(() -> findStrayTask(state, move))
                 .or(() -> inPlace ? Optional.empty() : findDataOnTarget(state, move))
                 .or(() -> inPlace
@@ -200,7 +187,8 @@ public final class MoveStart {
                         .sorted(Comparator.comparingInt(node -> state.loadOn(node.getId()).live())).toList();
         Set<String> problems = new LinkedHashSet<>();
         for (Node node : nodes) {
-            Optional<String> problem = findTargetProblem(state, move.clone().setTargetNodeId(node.getId()));
+            Optional<String> problem = findTargetProblem(state, move.clone().setTargetNodeId(node.getId()))
+                    .or(() -> findIdleData(state, move, node.getId()));
             if (problem.isEmpty()) {
                 return node.getId();
             }
@@ -208,6 +196,15 @@ public final class MoveStart {
         }
         throw rejection(move,
                 nodes.isEmpty() ? "there is no other node" : String.join("; ", problems.stream().limit(3).toList()));
+    }
+
+    /** The data of a slot that was scaled away is set aside only on a node that the user has named. */
+    private static Optional<String> findIdleData(ClusterState state, VolumeMove.Builder move, String nodeId) {
+        return move.getVolumesList().stream()
+                .filter(volume -> VolumeRecords.holder(state, volume, nodeId).stream().flatMap(VolumeRecords::users)
+                        .findAny().isPresent())
+                .findFirst().map(volume -> VolumeMoves.nodeName(state, nodeId) + " has its own volume " + volume
+                        + ", which only 'mure volume move' sets aside");
     }
 
     private static void require(VolumeMove.Builder move, Optional<String> problem) throws RejectedException {
@@ -222,7 +219,4 @@ public final class MoveStart {
                         + problem);
     }
 
-    private static Mutation put(NamedObject.Builder object) {
-        return Mutation.newBuilder().setPutObject(object).build();
-    }
 }

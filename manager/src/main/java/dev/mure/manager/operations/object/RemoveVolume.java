@@ -3,8 +3,10 @@ package dev.mure.manager.operations.object;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -44,6 +46,14 @@ public record RemoveVolume(String name, boolean outdatedOnly) implements Decisio
         if (holders.isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "volume " + name + " has no outdated copy");
+        }
+        List<VolumeHolder> current = BackupRecords.currentHolders(pending, volume.getName());
+        if (outdatedOnly && !current.isEmpty()
+                && current.stream().allMatch(holder -> pending.node(holder.getNodeId()).isEmpty())) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the current data of volume " + name
+                    + " was lost, and only outdated copies are left: return to one with 'mure volume move"
+                    + " --use-outdated " + name + ' ' + VolumeMoves.nodeName(pending, holders.getFirst().getNodeId())
+                    + "', or give up the data with 'mure volume release " + name + "' first");
         }
         for (Service service : pending.services()) {
             if (!outdatedOnly && !service.getRemoved() && uses(pending, service, volume.getName())) {

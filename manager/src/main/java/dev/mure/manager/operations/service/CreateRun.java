@@ -6,8 +6,10 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.storage.RunData;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -29,6 +31,7 @@ import dev.mure.v1.RunOptions;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.VolumeMove;
 import java.util.List;
 import java.util.Optional;
 
@@ -71,8 +74,14 @@ public record CreateRun(String id, String taskId, CreateRunRequest request) impl
                 .setOnlyNodeId(location.nodeId()).build();
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutRevision(revision).build(),
                 Mutation.newBuilder().setPutService(job).build(), Mutation.newBuilder().setCreateTask(task).build());
+        ClusterState next = NextState.of(pending, mutations, nowMillis);
+        // The task would be pinned to a node that is about to lose the data.
+        Optional<VolumeMove> move = new MoveFence(next).awaitedBy(task);
+        if (move.isPresent()) {
+            throw refusal(VolumeMoves.describe(pending, move.get()) + ": try again when that has ended");
+        }
         if (!options.getShareVolumes()) {
-            requireUnusedData(NextState.of(pending, mutations, nowMillis), location.nodeId());
+            requireUnusedData(next, location.nodeId());
         }
         return new DecisionResult<>(mutations, Optional.empty(),
                 CreateRunResponse.newBuilder().setId(id).setIndex(pending.index() + 1).build());

@@ -212,7 +212,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
         boolean rollingBack = StackStates.isRollback(rollout);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             boolean overdue = JobWaits.isOverdue(step, transaction.nowMillis());
-            if (!awaited.contains(step.getServiceName())) {
+            if (!awaited.contains(step.getServiceName()) || jobs.awaitsMove(step.getServiceName())) {
                 if (!(rollingBack && overdue)) {
                     step.clearWaitDeadlineClockMillis();
                 }

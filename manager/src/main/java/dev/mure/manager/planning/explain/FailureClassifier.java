@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -35,8 +36,6 @@ final class FailureClassifier {
             new Rule("no space left|disk quota", ProblemKind.DISK_FULL),
             new Rule("^(secret|config) \\S+ was removed", ProblemKind.FILE_MISSING),
             new Rule("^volume .+ is there with ", ProblemKind.VOLUME_DIFFERS),
-            new Rule("^volume \\S+ (is outdated|cannot be checked|has (no|lost its|older) data) on this node",
-                    ProblemKind.VOLUME_REFUSED),
             new Rule("bind source path does not exist|invalid mount|error while mounting volume|failed to mount",
                     ProblemKind.MOUNT_REFUSED),
             new Rule("port is already allocated|address already in use", ProblemKind.PORT_TAKEN_BY_OTHERS),
@@ -57,6 +56,9 @@ final class FailureClassifier {
     private FailureClassifier() {}
 
     static ProblemKind classify(Task failed) {
+        if (EffectiveTaskState.wasRefusedItsVolume(failed)) {
+            return ProblemKind.VOLUME_REFUSED;
+        }
         String error = failed.getStatus().getError().toLowerCase(Locale.ROOT);
         for (Rule rule : RULES) {
             if (rule.pattern.matcher(error).find()) {

@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
@@ -119,9 +119,8 @@ record MoveCauses(ClusterState state) {
                         moveCommand(volume, holder.getId(), node.getId(), false)));
     }
 
-    private static boolean canTransfer(Node node) {
-        return HeldNodes.isReadyAndNotHeld(node) && node.getDescription().hasVolumeSupport()
-                && node.getDescription().getVolumeSupport().getProblem().isEmpty();
+    private boolean canTransfer(Node node) {
+        return VolumeMoves.findTransferProblem(state, node.getId()).isEmpty();
     }
 
     /** Advises on a task whose agent found another marker beside the data than expected. */
@@ -131,6 +130,13 @@ record MoveCauses(ClusterState state) {
         if (failed.getStatus().getError().contains(" cannot be checked ")) {
             return new Advice("correct that on the node; a restore replaces a corrupt marker, and keeps the data",
                     "mure volume restore " + volume);
+        }
+        if (failed.getStatus().getError().contains(" is outdated ")) {
+            // Releasing alone would start it empty, although the data exists.
+            return new Advice("the cluster's state is older than the move of this volume: constrain the service to the"
+                    + " node that has the data with 'mure service update -d --constraint-add node.hostname==NODE "
+                    + state.service(failed.getServiceId()).map(Service::getName).orElse("SERVICE")
+                    + "', then let it start there", "mure volume release " + volume);
         }
         return new Advice(
                 "restore a backup with 'mure volume restore " + volume
@@ -143,6 +149,13 @@ record MoveCauses(ClusterState state) {
         String volume = LocalVolumes.of(state, task).stream()
                 .filter(name -> VolumeRecords.newestOutdatedNodeId(state, name).isPresent())
                 .findFirst().orElse("VOLUME");
+        Optional<String> onlyCopy = VolumeRecords.newestOutdatedNodeId(state, volume)
+                .filter(_ -> BackupRecords.currentHolders(state, volume).isEmpty());
+        if (onlyCopy.isPresent()) {
+            return new Advice("no node has the current data: return to the outdated copy, or delete it with"
+                    + " 'mure volume rm --outdated " + volume + "' to start empty",
+                    moveCommand(volume, "", onlyCopy.get(), true));
+        }
         return new Advice("delete the outdated copies, so that it can start there with an empty volume",
                 "mure volume rm --outdated " + volume);
     }

@@ -90,7 +90,7 @@ final class RestartPolicyRule {
     }
 
     private static boolean hasAttemptsLeft(RestartPolicy policy, Task task) {
-        if (policy.getMaxAttempts() == 0 || isBlameless(task)) {
+        if (policy.getMaxAttempts() == 0 || isBlameless(task) || EffectiveTaskState.wasRefusedItsVolume(task)) {
             return true;
         }
         int used = hasWindow(policy) ? restartsInWindow(policy, task).size() : task.getRestart().getAttempts();
@@ -112,8 +112,14 @@ final class RestartPolicyRule {
         int consecutiveRestarts = ranStably(policy, task) ? 1 : previous.map(Restart::getInARow).orElse(0) + 1;
         Restart.Builder next = Restart.newBuilder()
                 .setNotBeforeClockMillis(endMillis(task) + delayMillis(policy, consecutiveRestarts))
-                .setInARow(consecutiveRestarts)
-                .setAttempts(previous.map(Restart::getAttempts).orElse(0) + 1);
+                .setInARow(consecutiveRestarts);
+        int attempts = previous.map(Restart::getAttempts).orElse(0);
+        if (EffectiveTaskState.wasRefusedItsVolume(task)) {
+            // It backs off, but keeps its attempts for when the data is back.
+            previous.ifPresent(restart -> next.addAllRecentClockMillis(restart.getRecentClockMillisList()));
+            return Optional.of(next.setAttempts(attempts).build());
+        }
+        next.setAttempts(attempts + 1);
         if (hasWindow(policy) && policy.getMaxAttempts() > 0) {
             previous.ifPresent(restart -> next.addAllRecentClockMillis(restartsInWindow(policy, task)));
             next.addRecentClockMillis(endMillis(task));

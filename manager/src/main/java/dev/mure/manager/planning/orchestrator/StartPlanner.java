@@ -48,7 +48,7 @@ final class StartPlanner implements Planner {
                     .filter(task -> isHeldBack(state, task))
                     .reduce((older, newer) -> newer)
                     .filter(task -> !fence.holdsBack(task) && !moves.holdsBack(task))
-                    .ifPresent(task -> startIfAllowed(state, slot, task, nowMillis, plan));
+                    .ifPresent(task -> startIfAllowed(state, moves, slot, task, nowMillis, plan));
         }
         return plan.build();
     }
@@ -66,7 +66,8 @@ final class StartPlanner implements Planner {
         return slots.values();
     }
 
-    private static void startIfAllowed(ClusterState state, Slot slot, Task task, long nowMillis, Plan.Builder plan) {
+    private static void startIfAllowed(ClusterState state, MoveFence moves, Slot slot, Task task, long nowMillis,
+            Plan.Builder plan) {
         if (ImportPhases.isHeld(state, task)) {
             return;
         }
@@ -76,7 +77,7 @@ final class StartPlanner implements Planner {
             return;
         }
         long delayEnd = RestartDelay.endMillis(state, task);
-        if (delayEnd > nowMillis) {
+        if (delayEnd > nowMillis && !moves.wasRestoredSinceFailure(task)) {
             plan.wakeAt(TimerKey.task(task.getId()), delayEnd);
             return;
         }

@@ -84,7 +84,8 @@ final class RolloutRound {
     private void trackSlots() {
         progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         Set<Integer> updatable = transitions.stream()
-                .filter(transition -> !transition.waitsForRegistry() && swaps.dataWaitReason(transition).isEmpty())
+                .filter(transition -> !transition.waitsForRegistry() && transition.volumeRefusal().isEmpty()
+                        && swaps.dataWaitReason(transition).isEmpty())
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
         progress.suspendDeadlines(updatable, nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
@@ -146,7 +147,7 @@ final class RolloutRound {
         for (SlotTransition transition : transitions) {
             int slot = transition.number();
             if (progress.find(slot).isPresent() && (transition.isDirty() || progress.isInProgress(slot))) {
-                String reason = swaps.dataWaitReason(transition)
+                String reason = swaps.dataWaitReason(transition).or(transition::volumeRefusal)
                         .or(() -> transition.successor().map(RolloutRound::errorOrMessage))
                         .orElse(progress.rollout().getFailure().getError());
                 return reason.isEmpty() ? "" : "slot " + slot + ": " + reason;

@@ -241,6 +241,13 @@ final class SlotTransition {
         return !serving.isEmpty() && successor.filter(EffectiveTaskState::isWaitingForRegistry).isPresent();
     }
 
+    /** Returns the error of the slot's last attempt, if its agent refused a volume and no later task runs. */
+    Optional<String> volumeRefusal() {
+        return slot.tasks().stream().filter(task -> TaskStates.isTerminal(task) || TaskStates.isRunning(task))
+                .reduce((older, newer) -> newer).filter(EffectiveTaskState::wasRefusedItsVolume)
+                .map(task -> task.getStatus().getError());
+    }
+
     /**
      * Returns the time that the old tasks may take to stop, including the time until nodes have stopped forwarding
      * connections to them.

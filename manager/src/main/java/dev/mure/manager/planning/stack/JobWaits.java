@@ -1,8 +1,11 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRolloutOrBuilder;
@@ -44,6 +47,14 @@ public final class JobWaits {
     /** True if the wait for the job has reached its deadline. */
     public static boolean isOverdue(StackStepOrBuilder job, long nowMillis) {
         return job.getWaitDeadlineClockMillis() > 0 && nowMillis >= job.getWaitDeadlineClockMillis();
+    }
+
+    /** True if the job cannot start until a volume has been moved or restored. Its deadline rests meanwhile. */
+    public boolean awaitsMove(String job) {
+        MoveFence moves = new MoveFence(state);
+        return state.serviceByName(job).stream().flatMap(service -> state.tasksOfService(service.getId()).stream())
+                .anyMatch(task -> TaskStates.isDesired(task) && !EffectiveTaskState.mayBeRunning(state, task)
+                        && moves.awaitedBy(task).isPresent());
     }
 
     /** Returns the name of the running job that the step must wait for, if any. */

@@ -15,6 +15,7 @@ import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.stack.StepStatus.Kind;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -223,6 +224,8 @@ public final class StepEvaluator {
                 () -> new StepStatus(Kind.IN_PROGRESS,
                         problem.isEmpty() ? "" : SlotName.of(state, task) + ": " + problem));
         long since = Math.max(step.getClockMillis(), service.hasJob() ? lastActiveMillis(slots) : 0);
+        List<Task> waiting = unfinishedSlots.stream().flatMap(slot -> slot.desiredTasks().stream()).toList();
+        since = Math.max(since, new MoveFence(state).lastMovingMillis(waiting, nowMillis).orElse(0L));
         long deadline = UpdatePolicy.of(service, SpecDefaults.complete(service.getUpdate()), 1).progressDeadline(since);
         if (nowMillis < deadline || status.kind() == Kind.FAILED) {
             return status;
@@ -273,7 +276,7 @@ public final class StepEvaluator {
         if (slot.desiredTasks().isEmpty() || failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
             return Kind.FAILED;
         }
-        return failed.getStatus().getClockMillis() >= lastDoneMillis
+        return failed.getStatus().getClockMillis() >= lastDoneMillis && !EffectiveTaskState.wasRefusedItsVolume(failed)
                 && slot.desiredTasks().getLast().getRestart().getInARow() >= CRASH_LOOP_RESTARTS
                         ? Kind.CRASHING
                         : Kind.IN_PROGRESS;

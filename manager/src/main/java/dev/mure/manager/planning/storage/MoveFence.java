@@ -2,6 +2,7 @@ package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeMove;
@@ -18,11 +19,12 @@ import java.util.stream.Stream;
 public final class MoveFence {
 
     private final ClusterState state;
+    /** Newest first, so that a move precedes the stuck one that it replaces. */
     private final List<VolumeMove> moves;
 
     public MoveFence(ClusterState state) {
         this.state = state;
-        this.moves = VolumeMoves.all(state).stream().map(NamedObject::getVolumeMove).toList();
+        this.moves = VolumeMoves.all(state).reversed().stream().map(NamedObject::getVolumeMove).toList();
     }
 
     /** True if the task must not start. A task without a node is held until it has one. */
@@ -46,6 +48,15 @@ public final class MoveFence {
         return moves.stream().filter(move -> tasks.stream().anyMatch(task -> MoveUsers.mounts(state, task, move)))
                 .map(move -> VolumeMoves.isActive(move) ? nowMillis : move.getEndedClockMillis())
                 .max(Comparator.naturalOrder());
+    }
+
+    /** True if a restore has replaced the task's data since the slot's last failure, which that data may have caused. */
+    public boolean wasRestoredSinceFailure(Task task) {
+        long failedMillis = state.task(task.getPredecessorId()).filter(TaskStates::isTerminal)
+                .map(failed -> failed.getStatus().getClockMillis()).orElse(Long.MAX_VALUE);
+        return moves.stream().anyMatch(move -> move.hasRestore() && move.getPhase() == VolumeMove.Phase.COMPLETED
+                && move.getEndedClockMillis() > failedMillis && move.getTargetNodeId().equals(task.getNodeId())
+                && MoveUsers.mounts(state, task, move));
     }
 
     Optional<VolumeMove> moveOf(String volume) {

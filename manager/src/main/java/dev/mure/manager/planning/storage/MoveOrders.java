@@ -36,7 +36,7 @@ final class MoveOrders {
         Set<String> arriving = new HashSet<>();
         for (NamedObject object : VolumeMoves.active(state)) {
             VolumeMove move = object.getVolumeMove();
-            for (String volume : move.getVolumesList()) {
+            for (String volume : VolumeMoves.remainingVolumes(state, object)) {
                 if (VolumeMoves.executingNodeId(move).equals(nodeId)) {
                     stepOrder(state, object, volume).ifPresent(orders::addOrders);
                 }

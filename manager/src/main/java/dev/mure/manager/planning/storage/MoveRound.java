@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.EffectiveTaskState;
-import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.Plan;
@@ -74,7 +73,7 @@ final class MoveRound {
         }
         // While the fence is closed, waiting for a node would keep tasks from running.
         return findUnreachableNode().filter(_ -> !VolumeMoves.isFirstCopy(move))
-                .or(() -> MoveUsers.findProblem(state, move));
+                .or(() -> MoveUsers.findProblem(state, move, true));
     }
 
     private List<String> requiredNodeIds() {
@@ -86,16 +85,8 @@ final class MoveRound {
     }
 
     private Optional<String> findUnreachableNode() {
-        for (String nodeId : requiredNodeIds()) {
-            Node node = state.node(nodeId).orElseThrow();
-            if (!HeldNodes.isReadyAndNotHeld(node)) {
-                return NodeUnavailability.of(node).map(reason -> reason.of(node.getName()));
-            }
-            if (!node.getDescription().hasVolumeSupport()) {
-                return Optional.of(node.getName() + " runs an agent that cannot transfer volumes");
-            }
-        }
-        return Optional.empty();
+        return requiredNodeIds().stream().flatMap(nodeId -> VolumeMoves.findTransferProblem(state, nodeId).stream())
+                .findFirst();
     }
 
     private void advance() {
@@ -223,6 +214,14 @@ final class MoveRound {
                     + " was removed after it had taken over the data");
             return;
         }
+        List<String> remaining = VolumeMoves.remainingVolumes(state, object);
+        if (remaining.isEmpty()) {
+            move.setCancelledByUser(true);
+            end(VolumeMove.Phase.CANCELLED, "another copy has taken its place");
+            return;
+        }
+        List<String> done = move.getDoneVolumesList().stream().filter(remaining::contains).toList();
+        move.clearVolumes().addAllVolumes(remaining).clearDoneVolumes().addAllDoneVolumes(done);
         MovedRecords.switched(state, move).forEach(plan::put);
         if (isStepDone()) {
             end(VolumeMove.Phase.COMPLETED, "");

@@ -61,8 +61,12 @@ public final class MoveUsers {
         return tied;
     }
 
-    /** Returns the reason why the tasks on the source cannot move to the target, whatever the target offers. */
-    public static Optional<String> findProblem(ClusterState state, VolumeMoveOrBuilder move) {
+    /**
+     * Returns the reason why the tasks on the source cannot move to the target, whatever the target offers.
+     *
+     * @param underWay true if the move has started; it then waits for a one-off task as for any other job
+     */
+    public static Optional<String> findProblem(ClusterState state, VolumeMoveOrBuilder move, boolean underWay) {
         if (move.getSourceNodeId().equals(move.getTargetNodeId())) {
             return Optional.empty();
         }
@@ -73,6 +77,11 @@ public final class MoveUsers {
             }
             Optional<Service> run = state.service(task.getServiceId()).filter(Service::hasOneOff);
             if (run.isPresent()) {
+                // One that has not started before the fence closed is pinned to the source, and could never run.
+                if (underWay && (!VolumeMoves.isFenced(move)
+                        || task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)) {
+                    continue;
+                }
                 return Optional.of(run.get().getName() + ", started by 'mure run', uses it: wait until it exits");
             }
             if (!task.getOnlyNodeId().isEmpty()) {

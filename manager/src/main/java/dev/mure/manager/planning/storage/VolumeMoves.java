@@ -1,11 +1,15 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.HeldNodes;
+import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeMoveOrBuilder;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -39,15 +43,39 @@ public final class VolumeMoves {
         return all(state).stream().filter(object -> isActive(object.getVolumeMove())).toList();
     }
 
-    /** Returns the move or restore of the volume that is under way. A volume has at most one. */
+    /** Returns the move or restore of the volume that is under way. One that replaces a stuck move takes precedence. */
     public static Optional<NamedObject> active(ClusterState state, String volume) {
-        return latest(state, volume).filter(object -> isActive(object.getVolumeMove()));
+        return active(state).stream().filter(object -> object.getVolumeMove().getVolumesList().contains(volume))
+                .reduce((older, newer) -> newer);
     }
 
     /** Returns the newest retained move or restore of the volume. */
     public static Optional<NamedObject> latest(ClusterState state, String volume) {
         return all(state).stream().filter(object -> object.getVolumeMove().getVolumesList().contains(volume))
                 .reduce((older, newer) -> newer);
+    }
+
+    /** Returns the move's volumes, without those for which a later move has switched to another copy. */
+    static List<String> remainingVolumes(ClusterState state, NamedObject object) {
+        List<String> volumes = new ArrayList<>(object.getVolumeMove().getVolumesList());
+        for (NamedObject other : all(state)) {
+            VolumeMove.Phase phase = other.getVolumeMove().getPhase();
+            if (other.getMeta().getCreatedVersion() > object.getMeta().getCreatedVersion()
+                    && (phase == VolumeMove.Phase.SWITCHED || phase == VolumeMove.Phase.COMPLETED)) {
+                volumes.removeAll(other.getVolumeMove().getVolumesList());
+            }
+        }
+        return volumes;
+    }
+
+    /** Returns the reason why the node can neither send nor receive a volume at present. */
+    public static Optional<String> findTransferProblem(ClusterState state, String nodeId) {
+        Node node = state.node(nodeId).orElseGet(Node::getDefaultInstance);
+        String name = nodeName(state, nodeId);
+        if (!HeldNodes.isReadyAndNotHeld(node)) {
+            return NodeUnavailability.of(node).map(reason -> reason.of(name));
+        }
+        return BackupNodes.findTransferProblem(node);
     }
 
     public static boolean isActive(VolumeMoveOrBuilder move) {

@@ -10,16 +10,19 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mount;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.ObserveTask;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumeRestore;
@@ -64,19 +67,31 @@ public final class MoveScenario {
         return request(MoveVolumeRequest.newBuilder().setNode(node));
     }
 
-    MoveScenario request(MoveVolumeRequest.Builder request) throws RejectedException {
+    public MoveScenario request(MoveVolumeRequest.Builder request) throws RejectedException {
         decide(new MoveVolume(request.setName("data").build(), "m" + ++lastMove, "admin"));
         return this;
     }
 
     /** Starts a restore whose snapshot is on n3. */
-    MoveScenario restore(String volume, String source, String target, boolean force) throws RejectedException {
+    public MoveScenario restore(String volume, String source, String target, boolean force) throws RejectedException {
         commit(MoveStart.mutations(web.state(), "m" + ++lastMove,
                 VolumeMove.newBuilder().addVolumes(volume).setSourceNodeId(source)
                         .setTargetNodeId(target)
                         .setRestore(VolumeRestore.newBuilder().setVolume("data").setNodeId("n3").setForce(force))
                         .build(),
                 web.now()));
+        return this;
+    }
+
+    /** Reports that the agent of web.1 does not start it, because the marker of {@code data} says the given words. */
+    public MoveScenario refuseStart(String words) {
+        Task task = web.newest(1);
+        web.commit(Mutation.newBuilder()
+                .setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId()).setNodeId(task.getNodeId())
+                        .setSessionId(web.state().node(task.getNodeId()).orElseThrow().getSession().getId())
+                        .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
+                                .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
+                                .setError("volume data " + words + " on this node"))));
         return this;
     }
 

@@ -3,13 +3,16 @@ package dev.mure.manager.operations.object;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
+import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.CreateRunRequest;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Job;
 import dev.mure.v1.MoveVolumeRequest;
@@ -20,6 +23,7 @@ import dev.mure.v1.Placement;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RunOptions;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
@@ -375,5 +379,30 @@ class VolumeMoveTest {
     void theFirstUserOfAVolumeThatWasRestoredUnderANewNameFindsIt() throws Exception {
         cluster.restore("copy", "", "n3", false).runUntil(Phase.COMPLETED).createService("reader", "copy");
         assertThat(cluster.started()).isEqualTo("n1 n3");
+    }
+
+    @Test
+    void aOneOffTaskDelaysTheMoveButCannotStartBehindItsFence() throws Exception {
+        List.of("n1", "n2")
+                .forEach(node -> web.agentFeatureLevel(node, FeatureLevel.CURRENT).reportVolumeSupport(node, ""));
+        CreateRunRequest run = CreateRunRequest.newBuilder().setService("web")
+                .setRun(RunOptions.newBuilder().setShareVolumes(true)).build();
+        cluster.moveTo("n2").decide(new CreateRun("r1", "r1", run));
+        cluster.runUntil(Phase.PREPARING).web.settle();
+        assertThat(VolumeMoves.activity(web.state(), cluster.move())).startsWith("waiting for job web-run-r1");
+        assertThatThrownBy(() -> cluster.decide(new CreateRun("r2", "r2", run)))
+                .hasMessage("volume data is being moved to n2: try again when that has ended");
+
+        web.observe(web.state().task("r1").orElseThrow(), TaskState.TASK_STATE_COMPLETE);
+        assertThat(cluster.runUntil(Phase.COMPLETED).started()).isEqualTo("n2");
+    }
+
+    @Test
+    void aChosenTargetHasNoDataOfASlotThatWasScaledAway() throws Exception {
+        web.scale(2).settleFor(6_000);
+        assertThat(web.placement()).isEqualTo("1@n1 2@n2");
+        web.scale(1).settleFor(6_000);
+        assertThat(cluster.request(MoveVolumeRequest.newBuilder().setFrom("n1")).move().getTargetNodeId())
+                .isEqualTo("n3");
     }
 }

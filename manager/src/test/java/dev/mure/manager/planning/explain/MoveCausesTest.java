@@ -9,11 +9,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.ObserveTask;
-import dev.mure.v1.TaskState;
-import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeMove.Phase;
@@ -68,19 +64,19 @@ class MoveCausesTest {
                                 .availability("n2", Node.Availability.PAUSE)
                                 .availability("n3", Node.Availability.PAUSE).scale(2)),
                 problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume release data",
-                        cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web,
-                                "volume data has lost its data on this node: it was deleted or recreated")),
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).refuseStart("has lost its data")),
                 problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume restore data",
-                        cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web,
-                                "volume data cannot be checked on this node: /data/mure-marker is corrupt")));
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).refuseStart("cannot be checked")),
+                problem(ProblemKind.VOLUME_OUTDATED, Urgency.URGENCY_BROKEN, "no suitable node",
+                        "mure volume move --use-outdated data n1",
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle()
+                                .availability("n3", Node.Availability.PAUSE).nodeDown("n2").removeNode("n2", true)));
     }
 
-    private static void refuseStart(Scenario web, String error) {
-        web.commit(Mutation.newBuilder()
-                .setObserveTask(ObserveTask.newBuilder().setTaskId(web.newest(1).getId()).setNodeId("n2")
-                        .setSessionId(web.state().node("n2").orElseThrow().getSession().getId())
-                        .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
-                                .setError(error))));
+    @Test
+    void aStateFromBeforeTheMoveIsLedToTheData() {
+        assertThat(explain(new MoveScenario().refuseStart("is outdated").web)).singleElement()
+                .extracting(Explanation::getStep).asString().contains("--constraint-add node.hostname==NODE web");
     }
 
     @ParameterizedTest(name = "{0}: {2}")

@@ -58,7 +58,7 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         methods.read(ControlGrpc.getGetVolumeMoveMethod(), this::get);
     }
 
-    private GetVolumeMoveResponse get(GetVolumeMoveRequest request, ClusterState state)
+    GetVolumeMoveResponse get(GetVolumeMoveRequest request, ClusterState state)
             throws RejectedException, InterruptedException {
         NamedObject object = state.object(VolumeMoves.objectId(request.getMoveId()))
                 .orElseThrow(() -> new RejectedException(
@@ -84,7 +84,7 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         }
     }
 
-    private PlanVolumeMoveResponse plan(MoveVolumeRequest request, ClusterState state)
+    PlanVolumeMoveResponse plan(MoveVolumeRequest request, ClusterState state)
             throws RejectedException, InterruptedException {
         Optional<NamedObject> same = MoveVolume.sameMove(state, request);
         if (same.isPresent()) {

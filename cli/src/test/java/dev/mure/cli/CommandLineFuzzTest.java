@@ -55,7 +55,8 @@ class CommandLineFuzzTest {
             "node ls --filter ~role=manager --format ~json", "swarm join-token ~worker",
             "swarm client-certificate --role ~admin --valid ~720h ~alice", "swarm client-certificate --revoke ~0123",
             "--host ~unix:///x,tcp://h:1,http://127.0.0.1:1 service ls", "--context ~prod service ls",
-            "context create ~prod --host ~unix:///x --description ~text", "context use ~prod", "context rm ~prod",
+            "context create ~prod --host ~unix:///x --description ~text",
+            "context update ~prod --host ~unix:///x --description ~text", "context use ~prod", "context rm ~prod",
             "~service ~ls ~--quiet", "help ~service ~create");
 
     @TempDir

@@ -88,7 +88,7 @@ public final class ContextStore {
             throw failure("read", file(name), e);
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE,
-                    "context \"" + name + "\" is damaged (" + e.getMessage() + "): 'mure context rm " + name
+                    "context \"" + name + "\" is damaged (" + e.getMessage() + "): 'mure context rm -f " + name
                             + "', then create it again");
         }
     }
@@ -122,8 +122,13 @@ public final class ContextStore {
         }
         if (has(context.name())) {
             throw new CommandException(ExitCode.FAILURE, "context \"" + context.name()
-                    + "\" already exists: 'mure context rm " + context.name() + "' removes it");
+                    + "\" already exists: choose another name, or change it with 'mure context update'");
         }
+        write(file(context.name()), context.toJson());
+    }
+
+    /** Stores new settings for a context that {@link #get} has returned. */
+    public void replace(ClusterContext context) {
         write(file(context.name()), context.toJson());
     }
 

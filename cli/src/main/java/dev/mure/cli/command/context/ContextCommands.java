@@ -25,7 +25,7 @@ public final class ContextCommands implements CommandGroup {
 
     @Override
     public List<String> verbs() {
-        return List.of("create", "export", "import", "inspect", "ls", "rm", "show", "use");
+        return List.of("create", "export", "import", "inspect", "ls", "rm", "show", "update", "use");
     }
 
     @Override
@@ -38,6 +38,7 @@ public final class ContextCommands implements CommandGroup {
             case "ls", "list" -> new ContextList();
             case "rm", "remove" -> new ContextRemove();
             case "show" -> new ContextShow();
+            case "update" -> new ContextUpdate();
             case "use" -> new ContextUse();
             default -> null;
         };

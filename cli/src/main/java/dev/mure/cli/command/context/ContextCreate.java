@@ -22,15 +22,21 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ContextCreate implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] NAME", "Create a context.", "",
+        return declareFlags(FlagSpecs.command("[OPTIONS] NAME", "Create a context.", "",
                 "The files are copied, so you can delete them afterwards. A file written by 'mure swarm"
-                        + " client-certificate' contains certificate, key and CA, so --cert is enough.")
+                        + " client-certificate' contains certificate, key and CA, so --cert is enough."))
+                .build();
+    }
+
+    /** Declares the settings of a context, which {@code update} has too. */
+    static FlagSpecs declareFlags(FlagSpecs specs) {
+        return specs
                 .list("--host", "ADDRESS",
                         "Manager: tcp://HOST:PORT (its --http-port) or unix://PATH. May be repeated.")
                 .value("--cert", "FILE", "Client certificate (PEM).")
                 .value("--key", "FILE", "Client private key (default: in the --cert file).")
                 .value("--ca", "FILE", "The cluster's CA (default: in the --cert file, after the certificate).")
-                .value("--description", "TEXT", "Description of the context.").build();
+                .value("--description", "TEXT", "Description of the context.");
     }
 
     @Override
@@ -52,7 +58,8 @@ final class ContextCreate implements Command {
         return ExitCode.OK;
     }
 
-    private static @Nullable ClientCredentials credentials(Flags flags) {
+    /** Returns null without {@code --cert}. */
+    static @Nullable ClientCredentials credentials(Flags flags) {
         String certificate = flags.value("--cert");
         if (certificate == null) {
             if (flags.has("--key") || flags.has("--ca")) {

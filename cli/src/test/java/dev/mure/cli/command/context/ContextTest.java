@@ -75,6 +75,25 @@ class ContextTest {
     }
 
     @Test
+    void updateReplacesOnlyTheGivenSettings() throws IOException {
+        create("prod");
+        mure("context", "use", "prod");
+        String before = mure("context", "export", "prod", "-").out();
+        assertThat(create("prod").err()).contains("already exists", "'mure context update'");
+
+        assertThat(mure("context", "update", "prod", "--host", "tcp://m3:7372", "--host", "tcp://m2:7372"))
+                .isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Successfully updated context \"prod\"\n"));
+        assertThat(mure("context", "update", "prod", "--host", "nowhere").err()).contains("invalid address");
+        assertThat(mure("context", "export", "prod", "-").out()).isEqualTo(before.replace("m1", "m3"));
+
+        Files.writeString(bundle, KEY + CERTIFICATE.replace("AAAB", "AAAD") + CA);
+        mure("context", "update", "prod", "--cert", bundle.toString(), "--description", "");
+        assertThat(mure("context", "export", "prod", "-").out())
+                .isEqualTo(before.replace("m1", "m3").replace("AAAB", "AAAD").replace("the real one", ""));
+        assertThat(mure("context", "show").out()).isEqualTo("prod\n");
+    }
+
+    @Test
     void readsKeyAndCaFromSeparateFiles() throws IOException {
         Path key = Files.writeString(directory.resolve("key"), KEY);
         Path certificate = Files.writeString(directory.resolve("cert"), CERTIFICATE);
@@ -134,6 +153,9 @@ class ContextTest {
         "create a --host tcp://m1:1                    | context \"a\" has no client certificate, which tcp://m1:1 needs",
         "create a --host tcp://m1:1 --cert /no/such    | can't read --cert /no/such: no such file",
         "create a --host tcp://m1:1 --key /no/such     | --key and --ca require --cert",
+        "update nosuch --host unix:///x                | context \"nosuch\" not found",
+        "update default --host unix:///x               | context \"default\" can't be updated",
+        "update a                                      | nothing to update",
         "use nosuch                                    | context \"nosuch\" not found: see 'mure context ls'",
         "rm nosuch                                     | context \"nosuch\" not found",
         "rm default                                    | context \"default\" can't be removed",
@@ -153,7 +175,7 @@ class ContextTest {
         create("prod");
         Files.writeString(directory.resolve("config/contexts/prod.json"), "{\"Name\":");
         assertThat(mure("--context", "prod", "service", "ls").err()).startsWith(
-                "mure: context \"prod\" is damaged (it is not a valid context file): 'mure context rm prod'");
+                "mure: context \"prod\" is damaged (it is not a valid context file): 'mure context rm -f prod'");
         assertThat(mure("context", "ls").out()).contains("is damaged");
         assertThat(mure("context", "rm", "prod").exitCode()).isEqualTo(ExitCode.OK);
     }

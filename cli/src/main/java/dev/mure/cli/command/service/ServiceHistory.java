@@ -59,12 +59,14 @@ final class ServiceHistory implements Command {
                 new Listing.Column("Commit", "COMMIT", releases.stream().anyMatch(Release::hasCommit)),
                 new Listing.Column("Message", "MESSAGE",
                         releases.stream().anyMatch(release -> !release.getMessage().isEmpty()))));
+        String format = flags.value("--format");
+        boolean defaultTable = format == null || format.isEmpty() || format.equals("table");
         for (RevisionView view : revisions) {
             Revision revision = view.getRevision();
             listing.add(Long.toString(revision.getNumber()),
                     HumanDuration.ago(DockerText.since(revision.getMeta().getCreatedAt(),
                             invocation.environment().time().now())),
-                    image(view), state(view),
+                    image(view), state(view, defaultTable),
                     Integer.toString(view.getRunningTasks()), DockerText.of(revision.getMeta().getCreatedAt()),
                     digest(revision), ReleaseText.shortDigest(view.getRelease().getDigest()),
                     ReleaseText.shortCommit(view.getRelease().getCommit()), view.getRelease().getMessage());
@@ -81,12 +83,13 @@ final class ServiceHistory implements Command {
         return pushed.isEmpty() ? revision.getImageDigest() : pushed;
     }
 
-    private static String state(RevisionView view) {
+    private static String state(RevisionView view, boolean defaultTable) {
         List<String> states = new ArrayList<>();
         if (view.getCurrent()) {
             states.add("current");
         }
-        if (view.getRevision().getStable()) {
+        // To a reader, "stable, rejected" contradicts itself. Scripts get both.
+        if (view.getRevision().getStable() && !(defaultTable && view.getRevision().getRejected())) {
             states.add("stable");
         }
         if (view.getRevision().getRejected()) {

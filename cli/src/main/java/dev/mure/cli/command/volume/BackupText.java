@@ -14,6 +14,7 @@ import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.VolumeBackupsView;
+import dev.mure.v1.VolumeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,12 +29,14 @@ final class BackupText {
 
     /** Returns the volume's backups; the default instance if it has neither backups nor a policy. */
     static VolumeBackupsView read(Invocation invocation, String volume) {
+        return readVolume(invocation, volume).getBackups();
+    }
+
+    static VolumeView readVolume(Invocation invocation, String volume) {
         ListVolumesResponse response = invocation.client().call(
                 ListVolumesRequest.newBuilder().addNames(volume).setWithBackupsOnly(true).build(),
                 ListVolumesResponse.getDefaultInstance());
-        return response.getVolumesCount() == 0
-                ? VolumeBackupsView.getDefaultInstance()
-                : response.getVolumes(0).getBackups();
+        return response.getVolumesCount() == 0 ? VolumeView.getDefaultInstance() : response.getVolumes(0);
     }
 
     static String age(Timestamp time, Timestamp now) {

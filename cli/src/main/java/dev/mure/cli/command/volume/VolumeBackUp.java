@@ -11,10 +11,15 @@ import dev.mure.node.template.GoDuration;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackUpVolumeRequest;
 import dev.mure.v1.BackUpVolumeResponse;
+import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.VolumeBackupsView;
+import dev.mure.v1.VolumeNode;
+import dev.mure.v1.VolumeView;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure volume backup}: starts a backup, and waits for its result. */
@@ -42,7 +47,8 @@ final class VolumeBackUp implements Command {
         }
         String shown = "";
         while (!Thread.currentThread().isInterrupted()) {
-            VolumeBackupsView backups = BackupText.read(invocation, volume);
+            VolumeView view = BackupText.readVolume(invocation, volume);
+            VolumeBackupsView backups = view.getBackups();
             ScheduledRun run = backups.getStatus().getRunsList().stream().filter(other -> other.getNumber() == number)
                     .findFirst().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                             "the backups of volume " + volume + " were turned off"));
@@ -50,7 +56,7 @@ final class VolumeBackUp implements Command {
                 return report(invocation, volume, backups, run);
             }
             String status = backups.getMessage().isEmpty()
-                    ? "backing up " + volume + " on " + backups.getNodeName()
+                    ? "backing up " + volume + describeRoute(view)
                     : "waiting: " + backups.getMessage();
             if (!status.equals(shown)) {
                 invocation.err().append(status).append('\n').flush();
@@ -59,6 +65,27 @@ final class VolumeBackUp implements Command {
             invocation.environment().time().sleep(POLL_INTERVAL);
         }
         return ExitCode.INTERRUPTED;
+    }
+
+    /** Returns, for example, {@code " from node n2 to node n3"}, without the parts that are not known yet. */
+    static String describeRoute(VolumeView view) {
+        List<String> sources = view.getNodesList().stream()
+                .filter(node -> !node.getOutdated() && !node.getRemoved() && !node.getDeleting())
+                .map(VolumeNode::getName).toList();
+        VolumeBackupsView backups = view.getBackups();
+        List<BackupDestination> destinations = backups.getPolicy().getDestinationsCount() == 0
+                ? List.of(BackupDestination.getDefaultInstance())
+                : backups.getPolicy().getDestinationsList();
+        List<String> targets = new ArrayList<>();
+        for (BackupDestination destination : destinations) {
+            if (!destination.getS3().isEmpty()) {
+                targets.add(destination.getS3());
+            } else if (!backups.getNodeName().isEmpty()) {
+                targets.add("node " + backups.getNodeName());
+            }
+        }
+        return (sources.size() == 1 ? " from node " + sources.getFirst() : "")
+                + (targets.isEmpty() ? "" : " to " + String.join(" and ", targets));
     }
 
     private static ExitCode report(Invocation invocation, String volume, VolumeBackupsView backups, ScheduledRun run) {

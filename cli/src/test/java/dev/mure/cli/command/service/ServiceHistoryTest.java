@@ -124,6 +124,7 @@ class ServiceHistoryTest extends TestWithManager {
         manager.respond("ListRevisions", ListRevisionsResponse.newBuilder().addRevisions(rejected).build());
 
         assertThat(mure("service", "history", "--format", "{{.State}}", "redis").out()).isEqualTo("stable, rejected\n");
+        assertThat(mure("service", "history", "redis").out()).contains("rejected").doesNotContain("stable");
     }
 
     @Test

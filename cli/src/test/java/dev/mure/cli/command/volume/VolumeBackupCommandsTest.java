@@ -13,6 +13,7 @@ import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.RestoreVolumeResponse;
 import dev.mure.v1.SetBackupPolicyRequest;
 import dev.mure.v1.SetBackupPolicyResponse;
+import dev.mure.v1.VolumeView;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,6 +114,20 @@ class VolumeBackupCommandsTest {
                 "saved snapshot 01234567 of data (2KiB) to node n2\nits tasks were paused for 400ms\n");
         assertThat(run.err()).contains("the backup of volume data failed: https://s3.test/b: denied");
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            node_name: 'n3'                                                        | from node n2 to node n3
+            node_name: 'n3' policy { destinations { s3: 'URL' } }                  | from node n2 to URL
+            node_name: 'n3' policy { destinations {} destinations { s3: 'URL' } }  | from node n2 to node n3 and URL
+            node_name: ''                                                          | from node n2
+            """)
+    void backupSaysFromWhereToWhere(String backups, String route) throws IOException {
+        VolumeView view = TextFormat.parse(
+                "nodes { name: 'n1' outdated: true } nodes { name: 'n2' } backups { " + backups + " }",
+                VolumeView.class);
+        assertThat(VolumeBackUp.describeRoute(view)).isEqualTo(" " + route);
     }
 
     @Test

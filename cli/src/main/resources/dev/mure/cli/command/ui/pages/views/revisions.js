@@ -28,7 +28,7 @@ export function Revisions({ service, summary }) {
       <ol class="sheet revisions">
         ${data?.revisions?.map(({ revision = {}, current, rollbackTarget, runningTasks, changes, release }) => {
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
-          const marks = [current && 'current', revision.stable && 'stable', revision.rejected && 'rejected'];
+          const marks = [current && 'current', revision.rejected ? 'rejected' : revision.stable && 'stable'];
           return html`
             <li key=${revision.number}>
               <p>

@@ -53,10 +53,11 @@ final class DeploymentCauses {
                 .toList();
     }
 
-    static Advice advice(Cause.Deployment deployment) {
+    static Advice advice(ClusterState state, Cause.Deployment deployment) {
         String stack = deployment.stack();
         return switch (deployment.problem()) {
-            case DEPLOYMENT_ROLLED_BACK -> deployAgain(stack, deployment.rollout().getFailedService());
+            case DEPLOYMENT_ROLLED_BACK -> deployAgain(new FailedDeployment(state, stack, deployment.rollout()),
+                    deployment.rollout().getFailedService());
             case DEPLOYMENT_ROLLBACK_FAILED ->
                     new Advice("fix what blocks the rollback, then retry it", "mure stack rollback " + stack);
             default -> new Advice("wait; this shows the progress", "mure stack services " + stack);
@@ -72,10 +73,11 @@ final class DeploymentCauses {
                         && stack.getStack().getRollout().getStepsList().stream()
                                 .anyMatch(step -> step.getTouched() && !step.getFilesOnly()
                                         && step.getServiceName().equals(service.getName())))
-                .map(stack -> deployAgain(stack.getName(), service.getName()));
+                .map(stack -> deployAgain(new FailedDeployment(state, stack.getName(), stack.getStack().getRollout()),
+                        service.getName()));
     }
 
-    private static Advice deployAgain(String stack, String failedService) {
-        return new Advice("fix " + failedService + ", then deploy again", "mure stack deploy -c FILE " + stack);
+    private static Advice deployAgain(FailedDeployment deployment, String failedService) {
+        return new Advice("fix " + failedService + ", then deploy again", deployment.command());
     }
 }

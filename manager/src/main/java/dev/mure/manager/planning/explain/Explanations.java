@@ -10,6 +10,7 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
@@ -55,8 +56,8 @@ public final class Explanations {
     }
 
     /**
-     * Explains the whole cluster. Within one urgency, cluster-wide problems come first, then nodes by name, then
-     * services by name.
+     * Explains the whole cluster. Within one urgency, cluster-wide problems come first, then nodes, stacks that
+     * are rolling back, and services, each by name.
      */
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
@@ -64,6 +65,11 @@ public final class Explanations {
         DeployCertificateCauses.of(state, nowMillis)
                 .ifPresent(cause -> findings.add(new Finding(Subject.CLUSTER, "", "cluster", cause)));
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(findings::addAll);
+        state.objects(NamedObject.KindCase.STACK).stream()
+                .filter(stack -> stack.getStack().getRollout()
+                        .getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
+                .sorted(Comparator.comparing(NamedObject::getName))
+                .flatMap(Explanations::findDeployment).forEach(findings::add);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())
                 // The node is already reported, together with the tasks that wait for it.
@@ -87,9 +93,13 @@ public final class Explanations {
      * @param stack empty if only Docker's client deployed it
      */
     public List<Explanation> ofStack(Optional<NamedObject> stack, List<Service> members) {
-        Stream<Finding> deployment = stack.stream().flatMap(object -> DeploymentCauses.of(object).stream()
-                .map(cause -> new Finding(Subject.STACK, object.getId(), object.getName(), cause)));
+        Stream<Finding> deployment = stack.stream().flatMap(Explanations::findDeployment);
         return render(Stream.concat(deployment, members.stream().flatMap(member -> find(member).stream())).toList());
+    }
+
+    private static Stream<Finding> findDeployment(NamedObject stack) {
+        return DeploymentCauses.of(stack).stream()
+                .map(cause -> new Finding(Subject.STACK, stack.getId(), stack.getName(), cause));
     }
 
     /** Explains only the node itself, not its tasks. */

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.Task;
+import java.util.Optional;
 
 /**
  * Gives each finding a key that stays the same while its tasks are replaced and its cause changes. Notifications store
@@ -51,6 +52,10 @@ public final class ProblemKeys {
 
     public static String backup(String volume) {
         return BACKUP + volume;
+    }
+
+    public static Optional<String> volumeOfBackup(String key) {
+        return isBackup(key) ? Optional.of(key.substring(BACKUP.length())) : Optional.empty();
     }
 
     public static boolean isBackup(String key) {

@@ -158,7 +158,7 @@ final class Remediation {
                     new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",
                             "journalctl -u mure-agent");
             case Cause.RolloutStopped stopped -> adviseOnRollout(stopped);
-            case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
+            case Cause.Deployment deployment -> DeploymentCauses.advice(state, deployment);
             case Cause.UnfinishedImport unfinished -> ImportCauses.advice(unfinished);
             case Cause.ImageUnreachable image -> ImageCauses.advice(image);
             case Cause.Uncertified domain -> DomainCauses.advice(domain);

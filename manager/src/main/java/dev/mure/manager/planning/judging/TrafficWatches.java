@@ -124,9 +124,13 @@ public final class TrafficWatches {
             return "revision " + rollout.getToRevision()
                     + (watch.getUnanswered() ? " has not responded to any request" : " got no requests");
         }
+        long oldRequests = Math.max(watch.getOldErrors(), watch.getOldRequests());
+        String baseline =
+                oldRequests == 0
+                        ? ""
+                        : ", against " + watch.getOldErrors() + " of " + oldRequests + " before the update";
         return "revision " + rollout.getToRevision() + " failed " + watch.getErrors() + " of " + requests
-                + (requests == 1 ? " request" : " requests") + ", against " + watch.getOldErrors() + " of "
-                + Math.max(watch.getOldErrors(), watch.getOldRequests()) + " before the update";
+                + (requests == 1 ? " request" : " requests") + baseline;
     }
 
     private static TrafficVerdict interimVerdict(RolloutOrBuilder rollout) {

@@ -92,7 +92,7 @@ public final class NotificationPlanner {
 
         enqueue(Notification.Kind.ROLLBACK, rollbacks, "rollbacks");
         enqueue(Notification.Kind.PROBLEM, tracker.announced(), "problems");
-        enqueue(Notification.Kind.RESOLVED, tracker.resolved(), "problems");
+        enqueue(Notification.Kind.RESOLVED, tracker.resolved().stream().map(this::withRemoval).toList(), "problems");
         if (!ledger.build().equals(before)) {
             mutations.add(NotificationQueue.putLedger(ledger.build()));
         }
@@ -106,7 +106,7 @@ public final class NotificationPlanner {
             long deployment = stack.getStack().getRollout().getIndex();
             ledger.addRolledBackDeployments(deployment);
             if (!announced.contains(deployment)) {
-                rollbacks.add(RollbackNotices.ofStack(stack));
+                rollbacks.add(RollbackNotices.ofStack(state, stack));
             }
         }
     }
@@ -146,6 +146,13 @@ public final class NotificationPlanner {
         }
     }
 
+    private Explanation withRemoval(Explanation resolved) {
+        return RemovedSubjects.describe(state, resolved)
+                .map(removal -> resolved.toBuilder().clearDetails().addDetails("it ended because " + removal)
+                        .addAllDetails(resolved.getDetailsList()).build())
+                .orElse(resolved);
+    }
+
     private void enqueue(Notification.Kind kind, List<Explanation> contents, String noun) {
         for (Explanation content : contents.size() > MAX_SEPARATE ? List.of(digest(kind, contents, noun)) : contents) {
             ledger.setSequence(ledger.getSequence() + 1);
@@ -155,11 +162,13 @@ public final class NotificationPlanner {
         }
     }
 
-    private static Explanation digest(Notification.Kind kind, List<Explanation> contents, String noun) {
+    private Explanation digest(Notification.Kind kind, List<Explanation> contents, String noun) {
         Explanation.Builder digest = Explanation.newBuilder().setName("cluster").setCause("several")
                 .setSummary(contents.size() + " " + noun).setUrgency(Urgency.URGENCY_NOTE);
         for (Explanation content : contents) {
-            digest.addDetails(NotificationText.headline(content))
+            Optional<String> removal =
+                    kind == Notification.Kind.RESOLVED ? RemovedSubjects.describe(state, content) : Optional.empty();
+            digest.addDetails(removal.orElse(NotificationText.headline(content)))
                     .setUrgencyValue(Math.min(digest.getUrgencyValue(), content.getUrgencyValue()));
         }
         if (kind != Notification.Kind.RESOLVED) {

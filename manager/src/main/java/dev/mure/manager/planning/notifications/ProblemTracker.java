@@ -260,7 +260,7 @@ final class ProblemTracker {
     }
 
     private Explanation describeEnd(TrackedProblem.Builder problem) {
-        Explanation.Builder end = problem.getAnnounced().toBuilder().addDetails("it lasted "
+        Explanation.Builder end = problem.getAnnounced().toBuilder().setKey(problem.getKey()).addDetails("it lasted "
                 + GoDuration.formatRemaining(problem.getAbsentSinceClockMillis() - problem.getSinceClockMillis()));
         List<Explanation> remaining = current.announceable().values().stream()
                 .filter(other -> tracked.containsKey(other.getKey())

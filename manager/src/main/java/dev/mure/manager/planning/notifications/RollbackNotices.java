@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.notifications;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.explain.FailedDeployment;
 import dev.mure.manager.planning.explain.ProblemKind;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Event;
@@ -39,10 +40,12 @@ final class RollbackNotices {
         };
     }
 
-    static Explanation ofStack(NamedObject stack) {
+    static Explanation ofStack(ClusterState state, NamedObject stack) {
         StackRollout deployment = stack.getStack().getRollout();
         Explanation.Builder notice = Explanation.newBuilder().setSubject(Subject.STACK).setId(stack.getId())
                 .setName(stack.getName()).setCause(ProblemKind.DEPLOYMENT_ROLLED_BACK.code());
+        FailedDeployment failed = new FailedDeployment(state, stack.getName(), deployment);
+        failed.message().ifPresent(message -> notice.addDetails("release: " + message));
         if (deployment.getFailedService().isEmpty()) {
             return notice.setUrgency(Urgency.URGENCY_NOTE).setSummary("its deployment is rolled back on request")
                     .setStep("check its services").setCommand("mure stack services " + stack.getName()).build();
@@ -51,7 +54,7 @@ final class RollbackNotices {
                 .setSummary("its deployment is rolled back: " + deployment.getMessage())
                 .addAllLastOutput(deployment.getFailure().getLastOutputList())
                 .setStep("fix " + deployment.getFailedService() + ", then deploy again")
-                .setCommand("mure stack deploy -c FILE " + stack.getName()).build();
+                .setCommand(failed.command()).build();
     }
 
     /** True if the event begins a rollback. One that has no task to replace is complete at once. */

@@ -4,11 +4,17 @@ import static dev.mure.manager.operations.stack.StackScenario.job;
 import static dev.mure.manager.operations.stack.StackScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.images.ImageOrigins;
+import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.ImageContent;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the notifications of deployments and scheduled jobs. */
@@ -34,11 +40,34 @@ class StackNotificationsTest {
             assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back");
         }
         assertThat(notified.last().getStep()).isEqualTo("fix shop_web, then deploy again");
+        assertThat(notified.last().getCommand()).isEqualTo("mure stack deploy -c FILE shop");
 
         shop.service("web", "web:4", "db").deploy();
         assertThat(notified.run(300)).isEmpty();
         shop.rollBack();
         assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back");
+    }
+
+    @Test
+    void aRollbackNamesTheReleaseAndRepeatsItsBuild() throws Exception {
+        shop.deploySuccessfully();
+        NotifiedScenario notified = addReceiver();
+        String digest = "sha256:" + "a".repeat(64);
+        shop.cluster.put(ImageOrigins.withBuild(
+                PushedImages.newVersion("crash:2", ImageContent.newBuilder().setDigest(digest).build(), List.of()),
+                ImageOrigin.newBuilder().addStacks("shop").build()));
+        shop.service("web", "crash:2", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setPushedImage(digest);
+            return spec;
+        });
+
+        shop.decide(new DeployStack(
+                DeployStackRequest.newBuilder().setStack(shop.stackSpec()).setMessage("A mistake").build(), Map.of(),
+                () -> "unused", "admin alice"));
+
+        assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back");
+        assertThat(notified.last().getDetailsList()).containsExactly("release: A mistake");
+        assertThat(notified.last().getCommand()).isEqualTo("mure stack deploy --build -c FILE shop");
     }
 
     @Test

@@ -19,6 +19,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.FailureAction;
+import dev.mure.v1.Urgency;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -172,6 +173,24 @@ class TrafficWatchTest {
         assertThat(shop.runningImages()).isEqualTo("web=" + Release.WORKS.image(2) + " worker=worker:2");
         assertThat(shop.view().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.view().getMessage()).startsWith("shop_web: revision 3 failed ");
+    }
+
+    @Test
+    void aLateVerdictWithoutEarlierRequestsIsExplainedDuringTheRollback() throws RejectedException {
+        site.requestsPerSecond(0);
+        for (String image : List.of(GOOD, BAD)) {
+            shop.service("web", image, web(FailureAction.ROLLBACK)).deploy();
+            site.runUntil(() -> !shop.isInProgress());
+        }
+
+        site.requestsPerSecond(2).runUntil(shop::isInProgress);
+
+        assertThat(problems()).filteredOn(problem -> problem.getName().equals("shop")).singleElement()
+                .satisfies(problem -> {
+                    assertThat(problem.getSummary())
+                            .matches("is being rolled back: shop_web: revision 2 failed \\d+ of \\d+ requests");
+                    assertThat(problem.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
+                });
     }
 
     @Test

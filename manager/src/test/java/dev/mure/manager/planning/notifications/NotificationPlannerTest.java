@@ -72,6 +72,29 @@ class NotificationPlannerTest {
         cluster.nodeUp("n1");
         notified.managers = ManagerObservations.HEALTHY;
         assertThat(notified.run(300)).containsExactly("RESOLVED n1 node-down");
+        assertThat(notified.last().getDetailsList()).noneMatch(line -> line.contains("removed"));
+    }
+
+    @Test
+    void aProblemThatEndsByARemovalSaysSo() {
+        cluster.nodeDown("n1");
+        notified.run(900);
+        cluster.removeNode("n1");
+        assertThat(notified.run(120)).containsExactly("RESOLVED n1 node-down");
+        assertThat(notified.last().getDetails(0)).isEqualTo("it ended because node n1 was removed");
+
+        cluster.create("crash:1", 1);
+        notified.run(120);
+        cluster.remove();
+        assertThat(notified.run(120)).singleElement().asString().startsWith("RESOLVED web ");
+        assertThat(notified.last().getDetails(0)).isEqualTo("it ended because service web was removed");
+
+        notified.injected = List.of(finding("db", "backup-failed", Urgency.URGENCY_BROKEN, "failed").toBuilder()
+                .setKey("backup/data").build());
+        notified.run(120);
+        notified.injected = List.of();
+        notified.run(120);
+        assertThat(notified.last().getDetails(0)).isEqualTo("it ended because volume data was removed");
     }
 
     @Test

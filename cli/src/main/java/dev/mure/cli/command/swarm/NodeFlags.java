@@ -8,6 +8,8 @@ import java.util.List;
 /** The flags that configure a new node, translated into options for its manager and agent. */
 final class NodeFlags {
 
+    private static final int MAX_PORT = 65_535;
+
     private NodeFlags() {}
 
     static FlagSpecs declare(FlagSpecs specs) {
@@ -15,12 +17,28 @@ final class NodeFlags {
                 .value("--advertise-addr", "HOST",
                         "Host name or address at which other nodes reach this machine. Default: its only address,"
                                 + " or the one it uses to reach the manager that it joins.")
+                .value("--http-port", "PORT",
+                        "Port at which the node, while it is a manager, accepts clients with a certificate from other"
+                                + " machines, usually 7372. Default: none.")
                 .value("--name", "NAME", "Name of the node. Default: the host name.")
                 .value("--runtime", "docker|process",
                         "Runtime for tasks: a Docker Engine, or plain processes without isolation. Default: docker.");
     }
 
+    /** Returns the options for every start of the manager. */
     static List<String> managerOptions(Flags flags) {
+        String port = flags.value("--http-port");
+        if (port == null) {
+            return List.of();
+        }
+        if (!port.matches("[1-9][0-9]{0,4}") || Integer.parseInt(port) > MAX_PORT) {
+            throw Flags.invalid("--http-port", port, "a port from 1 to " + MAX_PORT);
+        }
+        return List.of("--http-port", port);
+    }
+
+    /** Returns the options that the manager needs only at its first start, because it stores them. */
+    static List<String> firstStartOptions(Flags flags) {
         List<String> options = new ArrayList<>();
         String advertise = flags.value("--advertise-addr");
         if (advertise != null) {

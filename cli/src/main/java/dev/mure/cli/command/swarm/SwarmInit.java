@@ -48,8 +48,8 @@ final class SwarmInit implements Command {
         if (flags.isSet("--autolock")) {
             firstStartOptions.add("--autolock");
         }
-        firstStartOptions.addAll(NodeFlags.managerOptions(flags));
-        services.start(List.of(), firstStartOptions, "", NodeFlags.agentOptions(flags));
+        firstStartOptions.addAll(NodeFlags.firstStartOptions(flags));
+        services.start(NodeFlags.managerOptions(flags), firstStartOptions, "", NodeFlags.agentOptions(flags));
 
         var cluster = invocation.client().call(GetClusterRequest.getDefaultInstance(),
                 GetClusterResponse.getDefaultInstance());

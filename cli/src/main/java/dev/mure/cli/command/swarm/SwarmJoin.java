@@ -49,9 +49,10 @@ final class SwarmJoin implements Command {
         List<String> joinOptions = List.of("--join", manager);
         List<String> managerOptions = new ArrayList<>(List.of("--standby"));
         managerOptions.addAll(joinOptions);
+        managerOptions.addAll(NodeFlags.managerOptions(flags));
         List<String> agentOptions = new ArrayList<>(NodeFlags.agentOptions(flags));
         agentOptions.addAll(joinOptions);
-        services.start(managerOptions, NodeFlags.managerOptions(flags), token, agentOptions);
+        services.start(managerOptions, NodeFlags.firstStartOptions(flags), token, agentOptions);
         invocation.out().append("This node joined a swarm as a ").append(services.isManager() ? "manager" : "worker")
                 .append(".\n");
         return ExitCode.OK;

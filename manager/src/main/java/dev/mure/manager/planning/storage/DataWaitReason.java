@@ -5,6 +5,7 @@ import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeMove;
 import java.util.List;
@@ -44,10 +45,7 @@ public final class DataWaitReason {
         String volumes = String.join(", ", nodesByVolume.keySet());
         String release =
                 "; 'mure volume release " + (nodesByVolume.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
-        String advice = nodesByVolume.entrySet().stream()
-                .filter(volume -> isRestorable(volume.getKey(), volume.getValue())).findFirst()
-                .map(volume -> "; 'mure volume restore " + volume.getKey() + "' restores its newest backup")
-                .orElse(release + "empty elsewhere");
+        String advice = adviseRestore(nodesByVolume).orElse(release + "empty elsewhere");
         SortedSet<String> nodes = new TreeSet<>(nodesByVolume.values().iterator().next());
         for (Set<String> holders : nodesByVolume.values()) {
             nodes.retainAll(holders);
@@ -69,9 +67,18 @@ public final class DataWaitReason {
                 : ", " + problems.getFirst().orElseThrow() + advice);
     }
 
-    private boolean isRestorable(String volume, Set<String> holders) {
-        return holders.stream().allMatch(
-                node -> state.node(node).isEmpty() && BackupRecords.newestOutside(state, volume, node).isPresent());
+    /** Returns the advice for the first volume whose nodes are all removed or down, and that has a backup elsewhere. */
+    private Optional<String> adviseRestore(Map<String, SortedSet<String>> nodesByVolume) {
+        for (Map.Entry<String, SortedSet<String>> volume : nodesByVolume.entrySet()) {
+            List<Node> existing = volume.getValue().stream().flatMap(node -> state.node(node).stream()).toList();
+            boolean backedUp = volume.getValue().stream()
+                    .allMatch(node -> BackupRecords.newestOutside(state, volume.getKey(), node).isPresent());
+            if (backedUp && existing.stream().allMatch(node -> node.getState() == NodeState.NODE_STATE_DOWN)) {
+                return Optional.of((existing.isEmpty() ? "; " : "; once that node is removed, ")
+                        + "'mure volume restore " + volume.getKey() + "' restores its newest backup");
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns the text that precedes the scheduler's reason if the target of a move rejects a successor. */

@@ -534,6 +534,8 @@ class VolumeBackupTest {
         Explanation down = explanation("node-down");
         assertThat(down.getDetailsList()).anyMatch(line -> line.matches("the newest backup of volume data is 5m.*"));
         assertThat(down.getStep()).endsWith("'mure node rm n1 && mure volume restore data'");
+        assertThat(explanation("data-elsewhere").getSummary())
+                .endsWith("; once that node is removed, 'mure volume restore data' restores its newest backup");
         cluster.removeNode("n1").settleFor(6_000);
         assertThat(explanation("data-elsewhere").getSummary()).endsWith("restores its newest backup");
         assertThat(BackupRecords.volumesBackedUpOn(stack.state(), "n2")).containsExactly("data");

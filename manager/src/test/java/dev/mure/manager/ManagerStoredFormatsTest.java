@@ -39,6 +39,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
+import dev.mure.v1.Notification;
 import dev.mure.v1.PushedImage;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -46,6 +47,8 @@ import dev.mure.v1.Share;
 import dev.mure.v1.SnapshotRecord;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackStep;
+import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeMove;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -266,6 +269,37 @@ class ManagerStoredFormatsTest {
         Service hangs = saved.serviceByName("hangs").orElseThrow();
         assertThat(hangs.getJob().getTimeout().getSeconds()).isEqualTo(2);
         assertThat(hangs.getRunTimer().getError()).startsWith("timed out after 2s");
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
+    }
+
+    @Test
+    void readsABackupOfLevel15() throws Exception {
+        ClusterState saved = readBackup("level-15.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(15);
+        assertThat(saved.objectNamed(NamedObject.KindCase.VOLUME, "shop_data").orElseThrow().getVolume()
+                .getHoldersList()).filteredOn(holder -> !holder.getOutdated()).singleElement()
+                .satisfies(holder -> assertThat(holder.getGeneration()).isEqualTo(2));
+        assertThat(saved.objects(NamedObject.KindCase.VOLUME_MOVE)).map(NamedObject::getVolumeMove)
+                .extracting(move -> move.getVolumes(0), VolumeMove::hasRestore, VolumeMove::getPhase)
+                .containsExactlyInAnyOrder(tuple("shop_data", false, VolumeMove.Phase.COMPLETED),
+                        tuple("copy", true, VolumeMove.Phase.COMPLETED));
+        VolumeBackups backups =
+                saved.objectNamed(NamedObject.KindCase.VOLUME_BACKUPS, "shop_data").orElseThrow().getVolumeBackups();
+        assertThat(backups.getPolicy().getKeep().getWeekly()).isEqualTo(3);
+        assertThat(backups.getPassword()).isNotEmpty();
+        assertThat(backups.getLocations(0).getNewest().getSeries()).isNotEmpty().isEqualTo(backups.getSeries());
+        assertThat(saved.objectNamed(NamedObject.KindCase.STACK, "shop").orElseThrow().getStack().getRollout()
+                .getDeployScope().getMaxReplicas()).isEqualTo(4);
+        assertThat(saved.objectNamed(NamedObject.KindCase.RECEIVER, "ops").orElseThrow().getReceiver().getUrl())
+                .isEqualTo("http://127.73.7.1:1/ops");
+        assertThat(saved.objects(NamedObject.KindCase.NOTIFICATION)).map(object -> object.getNotification().getKind())
+                .contains(Notification.Kind.ROLLBACK);
+        assertThat(saved.services()).filteredOn(Service::hasOneOff).map(run -> run.getOneOff().getServiceName())
+                .containsExactly("shop_db");
+        assertThat(saved.serviceByName("crash").flatMap(saved::currentRevision).orElseThrow().getFailureHistory()
+                .getRetainedList()).hasSize(1);
         assertThat(saved.records().toList()).allSatisfy(
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }

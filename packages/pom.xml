@@ -156,7 +156,9 @@
               <summary>Cluster manager for containers</summary>
               <license>Apache-2.0</license>
               <requires>
+                <require>findutils</require>
                 <require>rsync</require>
+                <require>util-linux</require>
               </requires>
               <recommends>
                 <recommend>conntrack-tools</recommend>

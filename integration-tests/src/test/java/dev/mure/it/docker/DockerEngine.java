@@ -140,6 +140,11 @@ public final class DockerEngine implements AutoCloseable {
         return socket;
     }
 
+    /** Returns the directory with the data of a volume of the private daemon. */
+    public Path volumePath(String volume) {
+        return socket.resolveSibling("data/volumes/" + volume + "/_data");
+    }
+
     /** Returns a client that calls the engine directly, bypassing Mure. */
     public EngineApi api() {
         return new EngineApi(socket);

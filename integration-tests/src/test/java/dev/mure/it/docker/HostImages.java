@@ -19,6 +19,8 @@ import java.util.stream.Stream;
  */
 public final class HostImages {
 
+    public static final String POSTGRES = "postgres:17";
+
     private static final Pattern LIBRARY = Pattern.compile("(/[^ ]+) \\(0x");
     private static final String REDIS_SERVER = "/usr/bin/redis-server";
     /** Installed together with the server. */
@@ -96,6 +98,16 @@ public final class HostImages {
                 archive("latest", List.of("sh", "cat", "httpd", "wget", "tar", "gzip", "mv", "rm"), "/bin/busybox"),
                 List.of("sh"), 80);
         createRedisImage(engine, "7", List.of(REDIS_SERVER));
+    }
+
+    /** Creates {@link #POSTGRES} with the script {@code postgres-image} in this module's directory. */
+    public static void createPostgres(EngineApi engine) {
+        try {
+            engine.importImage("postgres", "17", run(List.of("./postgres-image")),
+                    List.of("docker-entrypoint.sh", "postgres"), 5432);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void createRedisImage(EngineApi engine, String tag, List<String> command) {

@@ -206,7 +206,7 @@ class DatabaseIT {
     }
 
     private static Path volumePath(DockerEngine engine) {
-        return engine.socket().resolveSibling("data/volumes/dbdata-1/_data");
+        return engine.volumePath("dbdata-1");
     }
 
     /**

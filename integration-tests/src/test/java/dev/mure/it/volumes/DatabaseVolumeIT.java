@@ -1,0 +1,217 @@
+package dev.mure.it.volumes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.SharedEngine;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.EngineContainer;
+import dev.mure.it.docker.HostImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
+import dev.mure.v1.TaskState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Moves, backs up and restores a PostgreSQL database of 1 GB under {@code pgbench}, on three engines. */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
+@Tag("long-1")
+class DatabaseVolumeIT {
+
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
+    private static final String ACCESS_KEY = "test-access-key";
+    private static final String SECRET_KEY = "test-secret-key";
+    private static final String PASSWORD = "test-repository-password";
+
+    @RegisterExtension
+    @Order(1)
+    static final SharedEngine FIRST = new SharedEngine();
+
+    @RegisterExtension
+    @Order(2)
+    static final SharedEngine SECOND = new SharedEngine();
+
+    @RegisterExtension
+    @Order(3)
+    static final SharedEngine THIRD = new SharedEngine();
+
+    @RegisterExtension
+    @Order(4)
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), () -> new AgentRuntime.Engines(
+            Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket(), "a3", THIRD.get().socket())));
+
+    private final Map<String, DockerEngine> engines = Map.of("a1", FIRST.get(), "a2", SECOND.get(), "a3", THIRD.get());
+    private final ClusterHarness cluster = SHARED.get();
+    private final MureCli mure = cluster.cli();
+    private final Postgres postgres = new Postgres();
+    private final String s3Address = "127.0.0.1:" + FreePorts.next();
+    private final String bucket = "http://" + s3Address + "/backups";
+    private final String destination = "s3=" + bucket + ",credentials=s3-key,password=s3-password";
+
+    @Test
+    void dataSurvivesAMoveItsHostAndItsCluster(@TempDir Path directory) throws IOException {
+        engines.values().forEach(engine -> HostImages.createPostgres(engine.api()));
+        postgres.createService(mure, "db", "dbdata");
+        postgres.createTables(Integer.getInteger("mure.pgbench.scale", Postgres.ONE_GIGABYTE));
+        assertThat(mure.run("volume", "ls").succeeded()).contains("never");
+
+        moveWhileTheLeaderDies();
+
+        Process s3 = startS3(directory);
+        try {
+            Committed backedUp = backUpUnderLoad();
+            restoreAfterTheHostDied(backedUp);
+            restoreWithPlainRestic(directory.resolve("restored"));
+            restoreInANewCluster(backedUp);
+        } finally {
+            s3.destroyForcibly();
+        }
+    }
+
+    private void moveWhileTheLeaderDies() throws IOException {
+        String source = holder();
+        String target = source.equals("a1") ? "a2" : "a1";
+        assertThat(mure.run("volume", "move", "--plan", "dbdata", target).succeeded()).contains(source, target);
+        long acknowledged;
+        try (Postgres.Load load = postgres.startLoad()) {
+            RunningCli move = mure.start("volume", "move", "dbdata", target);
+            CommandWaits.awaiting("the move has begun").until(() -> !move.output().isEmpty());
+            ManagerNode leader = cluster.awaitLeader();
+            leader.process().kill();
+            move.await(TRANSFER_TIMEOUT).succeeded();
+            acknowledged = load.awaitAcknowledged();
+            leader.process().start();
+        }
+        postgres.awaitReady();
+        assertThat(holder()).isEqualTo(target);
+        assertThat(postgres.transactions()).isGreaterThanOrEqualTo(acknowledged);
+        assertConsistent();
+
+        Path outdated = engine(source).volumePath("dbdata");
+        assertThat(mure.run("volume", "ls").succeeded()).containsPattern(source + " .*outdated");
+        assertThat(outdated.resolve("PG_VERSION")).exists();
+        mure.run("volume", "rm", "--outdated", "dbdata").succeeded();
+        CommandWaits.awaiting("the outdated copy is gone").until(() -> !Files.exists(outdated));
+    }
+
+    /** The numbers of transactions before and after a backup. Its snapshot is of a moment in between. */
+    private record Committed(long before, long after) {}
+
+    private Committed backUpUnderLoad() {
+        createSecrets(mure);
+        // On a busy host, the pause can take longer than the default allows.
+        mure.run("volume", "update", "--backup-to", "cluster", "--backup-to", destination, "--backup-max-pause", "2m",
+                "dbdata").succeeded();
+        try (Postgres.Load load = postgres.startLoad()) {
+            long before = postgres.transactions();
+            mure.start("volume", "backup", "dbdata").await(TRANSFER_TIMEOUT).succeeded();
+            assertThat(load.process().isAlive()).as("the clients stay connected").isTrue();
+            assertThat(mure.run("volume", "ls").succeeded()).doesNotContain("never");
+            return new Committed(before, postgres.transactions());
+        }
+    }
+
+    private void restoreAfterTheHostDied(Committed backedUp) {
+        String dead = holder();
+        cluster.agent(dead).kill();
+        engine(dead).simulatePowerFailure();
+        CommandWaits.awaiting("explain points to the backup").untilAsserted(
+                () -> assertThat(mure.run("explain").out()).contains("mure volume restore dbdata"));
+        assertThat(mure.run("volume", "restore", "dbdata").err()).contains("--force");
+
+        mure.run("node", "rm", dead).succeeded();
+        mure.start("volume", "restore", "dbdata").await(TRANSFER_TIMEOUT).succeeded();
+        assertRestored(backedUp);
+        assertThat(holder()).isNotEqualTo(dead);
+    }
+
+    private void restoreWithPlainRestic(Path target) {
+        String _ = SystemCommand.run(List.of("env", "AWS_ACCESS_KEY_ID=" + ACCESS_KEY,
+                "AWS_SECRET_ACCESS_KEY=" + SECRET_KEY, "RESTIC_PASSWORD=" + PASSWORD, "restic", "--no-cache", "--repo",
+                "s3:" + bucket + "/dbdata", "restore", "latest", "--include", "PG_VERSION", "--target",
+                target.toString()));
+        assertThat(target).isDirectoryRecursivelyContaining("glob:**/PG_VERSION");
+    }
+
+    private void restoreInANewCluster(Committed backedUp) {
+        mure.run("service", "rm", "db").succeeded();
+        CommandWaits.awaiting("the server has stopped").until(() -> engines.keySet().stream()
+                .filter(node -> cluster.agent(node).isAlive())
+                .allMatch(node -> engine(node).api().containers(EngineContainer.TASK_LABEL).isEmpty()));
+        for (MureProcess process : cluster.processes()) {
+            if (process.isAlive()) {
+                assertThat(process.log()).doesNotContain(SECRET_KEY, PASSWORD);
+                process.kill();
+            }
+        }
+        try (DockerEngine engine = DockerEngine.start();
+                ClusterHarness other =
+                        ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Docker(engine.socket()))) {
+            HostImages.createPostgres(engine.api());
+            createSecrets(other.cli());
+            other.cli().start("volume", "restore", "--from", destination, "dbdata").await(TRANSFER_TIMEOUT).succeeded();
+            postgres.createService(other.cli(), "db", "dbdata");
+            assertRestored(backedUp);
+        }
+    }
+
+    private void assertRestored(Committed backedUp) {
+        postgres.awaitReady();
+        assertThat(postgres.transactions()).isBetween(backedUp.before(), backedUp.after());
+        assertConsistent();
+    }
+
+    private void assertConsistent() {
+        assertThat(Set.copyOf(postgres.balanceSums())).hasSize(1);
+        postgres.amcheck();
+    }
+
+    private Process startS3(Path directory) throws IOException {
+        Path log = directory.resolve("rclone.log");
+        Path root = directory.resolve("s3");
+        Files.createDirectories(root.resolve("backups"));
+        Process s3 = new ProcessBuilder(ThirdPartyTools.program("rclone").toString(), "serve", "s3", "--addr",
+                s3Address, "--auth-key", ACCESS_KEY + "," + SECRET_KEY, "--config", "", root.toString())
+                .redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        CommandWaits.awaiting("rclone listens").until(() -> Files.readString(log).contains(s3Address));
+        return s3;
+    }
+
+    private static void createSecrets(MureCli cli) {
+        cli.withInput("AWS_ACCESS_KEY_ID=" + ACCESS_KEY + "\nAWS_SECRET_ACCESS_KEY=" + SECRET_KEY + "\n")
+                .run("secret", "create", "s3-key", "-").succeeded();
+        cli.withInput(PASSWORD + "\n").run("secret", "create", "s3-password", "-").succeeded();
+    }
+
+    private String holder() {
+        return CommandWaits.awaiting("the server's task runs").until(() -> cluster.control().tasks("db").stream()
+                .filter(task -> task.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING
+                        && !task.getLost())
+                .toList(), running -> running.size() == 1).getFirst().getNodeName();
+    }
+
+    private DockerEngine engine(String node) {
+        return Objects.requireNonNull(engines.get(node));
+    }
+}

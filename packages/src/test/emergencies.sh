@@ -186,14 +186,14 @@ history_was_lost() {
 a_node_takes_no_tasks() {
     local NODE=n3 runtime='sed -i "s/--runtime [a-z]*/--runtime $runtime/" /etc/mure/agent.env; systemctl restart mure-agent'
     on 1 'mure node update --quiet --availability drain --wait n3'
-    on 3 "touch /run/with-engine; systemctl start docker; runtime=docker; $runtime"
+    on 3 "touch /etc/with-engine; systemctl start docker; runtime=docker; $runtime"
     on 1 'mure node update --availability active n3'
     on 3 'systemctl stop docker.socket docker'
     await_step 1 1 'the container engine is unhealthy'
     await_step 2 3 '^wrong +engine'
     do_step 3 3
     await_step 4 1 'n3 +Ready +Active' '!unhealthy'
-    on 3 "rm /run/with-engine; runtime=process; $runtime; systemctl stop docker.socket docker containerd"
+    on 3 "rm /etc/with-engine; runtime=process; $runtime; systemctl stop docker.socket docker containerd"
     await_health 1
 }
 

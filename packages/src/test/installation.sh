@@ -6,7 +6,7 @@ tasks='grep -sl "10000[0]" /proc/[0-9]*/cmdline || true'
 
 install_machines() {
     step 'three machines'
-    create_machines
+    create_machines 1 2 3
     for node in 1 2 3; do
         cp "$deb" "$work/shared$node/mure.deb"
         cp "$older" "$work/shared$node/older.deb"

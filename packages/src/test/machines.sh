@@ -1,10 +1,11 @@
 # shellcheck shell=bash
-# The machines n1 to n3, at 10.77.0.1 to 3: systemd-nspawn containers in a private network. They receive commands
+# The machines n1, n2 …, at 10.77.0.1, 2 …: systemd-nspawn containers in a private network. They receive commands
 # through a shared directory, which also works while they are disconnected.
 
 base=$PWD/target/debian
 work=$(mktemp -d /tmp/mure-check.XXXXXX)
 net=mure-check-$$
+machines=()
 
 step() { printf '\n== %s (%s s)\n' "$1" "$SECONDS"; }
 
@@ -25,9 +26,9 @@ on() {
 }
 
 # await NODE SCRIPT PATTERN...: reruns the script until its output matches all patterns, ignoring its exit code. A
-# pattern that starts with ! must not match.
+# pattern that starts with ! must not match. The variable `seconds` extends the time limit.
 await() {
-    local node=$1 script=$2 deadline=$((SECONDS + 60)) output pattern
+    local node=$1 script=$2 deadline=$((SECONDS + ${seconds:-60})) output pattern
     shift 2
     while :; do
         output=$(on "$node" "set +e; $script") || true
@@ -50,7 +51,9 @@ disconnect() { on "$1" 'ip link set host0 down'; }
 reconnect() { on "$1" 'ip link set host0 up'; }
 
 create_base() {
-    local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,rsync,libfaketime,docker.io units=$base/etc/systemd/system
+    local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io
+    packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic
+    local units=$base/etc/systemd/system
     if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
         step 'a small Debian'
         rm -rf "$base"
@@ -83,15 +86,18 @@ ORDERS
     chmod +x "$base/usr/local/bin/orders"
     ln -sf ../orders.service "$units/multi-user.target.wants/orders.service"
 
-    # An engine responds in these machines but cannot run containers. So tasks are plain processes, whichever runtime a
-    # documented command requests, and the engine runs only when a part starts it.
-    mkdir -p "$units/mure-agent.service.d" "$base/etc/docker"
+    # To save time, tasks are plain processes, whichever runtime a documented command requests, unless a part has
+    # created /etc/with-engine. The engine runs only when a part starts it.
+    mkdir -p "$units"/{mure-agent,docker}.service.d "$base/etc/docker"
     cat >"$units/mure-agent.service.d/processes.conf" <<'UNIT'
 [Service]
-ExecStartPre=sh -c "[ -e /run/with-engine ] || sed -i 's/--runtime docker/--runtime process/' /etc/mure/agent.env"
+ExecStartPre=sh -c "[ -e /etc/with-engine ] || sed -i 's/--runtime docker/--runtime process/' /etc/mure/agent.env"
 UNIT
-    echo '{"storage-driver": "vfs", "iptables": false, "ip-forward": false, "bridge": "none"}' >"$base/etc/docker/daemon.json"
-    rm -f "$units"/*.wants/{docker,containerd}.*
+    # With cgroup v1, systemd-nspawn mounts the controllers read-only, and the engine could not run containers.
+    cat >"$units/docker.service.d/cgroups.conf" <<'UNIT'
+[Service]
+ExecStartPre=sh -c "findmnt --list --noheadings --types cgroup --output TARGET | xargs -r -n 1 mount -o remount,bind,rw"
+UNIT
 }
 
 boot() {
@@ -104,7 +110,7 @@ boot() {
             echo $$ >"/sys/fs/cgroup/$kind/$2/cgroup.procs"
         done
         exec systemd-nspawn --boot -D "$1/root$3" --register=no --keep-unit --network-bridge=mesh --link-journal=no \
-            --resolv-conf=off --console=pipe --bind="$1/shared$3:/shared"' boot "$work" "$net-$1" "$1" \
+            --system-call-filter="add_key keyctl bpf" --resolv-conf=off --console=pipe --bind="$1/shared$3:/shared"' boot "$work" "$net-$1" "$1" \
         >>"$work/console$1" 2>&1 </dev/null &
     echo $! >"$work/pid$1"
     on "$1" 'systemctl is-system-running --wait || true'
@@ -158,11 +164,13 @@ assert_services_fit() {
     echo "n$1: at most $(($(cat "$cgroup/memory.max_usage_in_bytes") / 1000000)) MB, including the page cache"
 }
 
+# create_machines NODE...
 create_machines() {
+    machines=("$@")
     ip netns add "$net"
     ip netns exec "$net" ip link add mesh type bridge
     ip netns exec "$net" ip link set mesh up
-    for node in 1 2 3; do
+    for node; do
         cp -a "$base" "$work/root$node"
         echo "n$node" >"$work/root$node/etc/hostname"
         echo "127.0.0.1 localhost n$node" >"$work/root$node/etc/hosts"
@@ -174,17 +182,17 @@ create_machines() {
 
 save_journals() {
     mkdir -p "$1"
-    for node in 1 2 3; do
+    for node in "${machines[@]}"; do
         cp "$work/console$node" "$1/"
         ! is_up "$node" || on "$node" 'journalctl --no-pager --lines 1000' 20 >"$1/journal$node" || true
     done
 }
 
 remove_machines() {
-    for node in 1 2 3; do
+    for node in "${machines[@]}"; do
         ! { [ -e "$work/pid$node" ] && is_up "$node"; } || power_off "$node" || true
     done
     ip netns delete "$net" 2>/dev/null || true
-    rm -rf "$work"
+    rm -rf "${work:?}"/*
     find /sys/fs/cgroup -depth -type d -path "*/$net-*" -exec rmdir {} + 2>/dev/null || true
 }

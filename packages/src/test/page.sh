@@ -20,7 +20,7 @@ script_of() {
     local text word
     text=$(commands | sed -n "s/^${section:-$part} $1 //p")
     [ -n "$text" ] || fail "step $1 of ${section:-$part} has no commands"
-    for word in ADDRESS BACKUP NAME NODE PASSPHRASE_FILE PORT ROLE SERVICE TOKEN; do
+    for word in ADDRESS BACKUP NAME NODE PASSPHRASE_FILE PORT ROLE SERVICE SNAPSHOT TOKEN URL VOLUME; do
         ! grep -qw "$word" <<<"$text" || text=$(sed "s|\\b$word\\b|${!word:?}|g" <<<"$text")
     done
     echo "${section:-$part} $1" >>"$work/typed"

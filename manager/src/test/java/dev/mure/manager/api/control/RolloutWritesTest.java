@@ -335,6 +335,7 @@ class RolloutWritesTest {
             ControlGrpc.getPlanLostHistoryMethod().getFullMethodName(),
             ControlGrpc.getCheckHostPathsMethod().getFullMethodName(),
             ControlGrpc.getExportStackMethod().getFullMethodName(),
+            ControlGrpc.getPlanVolumeMoveMethod().getFullMethodName(),
             ControlGrpc.getPlanImportMethod().getFullMethodName());
 
     @Test

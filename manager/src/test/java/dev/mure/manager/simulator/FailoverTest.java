@@ -9,6 +9,7 @@ import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
@@ -193,8 +194,12 @@ class FailoverTest {
         Map<String, String> names = new HashMap<>();
         Map<Integer, Integer> createdPerSlot = new HashMap<>();
         Map<String, List<String>> actions = new TreeMap<>();
+        Map<Long, Revision> revisions = new HashMap<>();
         for (Transaction transaction : scenario.history()) {
             for (Mutation mutation : transaction.getMutationsList()) {
+                if (mutation.hasPutRevision() && onlyRecordsFailures(mutation.getPutRevision(), revisions)) {
+                    continue;
+                }
                 if (mutation.hasCreateTask()) {
                     Task task = mutation.getCreateTask();
                     names.put(task.getId(),
@@ -204,6 +209,12 @@ class FailoverTest {
             }
         }
         return actions;
+    }
+
+    /** The record of failed tasks is no decision, and how many failures share a write depends on their timing. */
+    private static boolean onlyRecordsFailures(Revision revision, Map<Long, Revision> previous) {
+        Revision decided = revision.toBuilder().clearMeta().clearFailureHistory().build();
+        return decided.equals(previous.put(revision.getNumber(), decided));
     }
 
     private static void recordAction(Mutation mutation, Map<String, String> names, Map<String, List<String>> actions) {

@@ -105,7 +105,7 @@ prepare_guide() {
         ln "$work/postgres.tar" "$work/shared$node/"
         cp "$deb" "$work/root$node/root/"
         # The machines have no network, so Docker and the image that readers pull are there already.
-        on "$node" 'touch /etc/with-engine; systemctl start docker
+        on "$node" 'touch /etc/with-engine; rm /etc/docker/daemon.json; systemctl start docker
             docker import -c "CMD [\"docker-entrypoint.sh\", \"postgres\"]" \
                 -c "ENV PATH=/usr/local/bin:/usr/bin:/bin" /shared/postgres.tar postgres:17' &
         imports+=($!)

@@ -93,11 +93,14 @@ ORDERS
 [Service]
 ExecStartPre=sh -c "[ -e /etc/with-engine ] || sed -i 's/--runtime docker/--runtime process/' /etc/mure/agent.env"
 UNIT
+    # Enough for an engine that only has to respond. The guide's machines use the default settings.
+    echo '{"storage-driver": "vfs", "iptables": false, "ip-forward": false, "bridge": "none"}' >"$base/etc/docker/daemon.json"
     # With cgroup v1, systemd-nspawn mounts the controllers read-only, and the engine could not run containers.
     cat >"$units/docker.service.d/cgroups.conf" <<'UNIT'
 [Service]
 ExecStartPre=sh -c "findmnt --list --noheadings --types cgroup --output TARGET | xargs -r -n 1 mount -o remount,bind,rw"
 UNIT
+    rm -f "$units"/*.wants/{docker,containerd}.*
 }
 
 boot() {

@@ -333,7 +333,7 @@ public final class SessionClient {
                             + stored.epoch() + "/" + stored.index());
         }
         tasks.apply(assignments);
-        cluster.update(record -> record.withAppliedIndex(epoch, index, assignments.getLeadershipId()));
+        cluster.onApplied(assignments);
     }
 
     private void respond(AgentQuery query, ManagerStream stream) {

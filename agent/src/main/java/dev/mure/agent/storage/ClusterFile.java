@@ -1,5 +1,13 @@
 package dev.mure.agent.storage;
 
+import dev.mure.v1.Assignments;
+import dev.mure.v1.TaskState;
+import java.time.Duration;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import dev.mure.node.DurableFiles;
 import dev.mure.node.RestartingLoop;
 import java.io.IOException;
@@ -25,13 +33,19 @@ public final class ClusterFile implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterFile.class);
 
+    /** The longest time for which a position stays unwritten if its assignments start and stop nothing. */
+    private static final Duration MAX_WRITE_DELAY = Duration.ofSeconds(30);
+
     private final Path file;
     private final Semaphore changes = new Semaphore(0);
     private final AtomicReference<ClusterRecord> record;
+    private final AtomicBoolean deferred = new AtomicBoolean();
     private volatile boolean closed;
     private final ReentrantLock writeLock = new ReentrantLock();
     // Guarded by writeLock.
     private ClusterRecord written;
+    /** The file's length if this process wrote it; otherwise 0, because other releases may have another layout. */
+    private int writtenLength;
 
     private ClusterFile(Path file, ClusterRecord record) {
         this.file = file;
@@ -57,13 +71,40 @@ public final class ClusterFile implements AutoCloseable {
         changes.release();
     }
 
+    /**
+     * Records the position of applied assignments. It is the evidence of lost history, so it is written at once if they
+     * start, stop or delete something that a manager without that history would undo. Other positions are written later.
+     */
+    public void onApplied(Assignments assignments) {
+        ClusterRecord previous = record.getAndUpdate(current -> current.withAppliedIndex(assignments.getClusterEpoch(),
+                assignments.getAppliedIndex(), assignments.getLeadershipId()));
+        if (hasEffects(assignments) || previous.epoch() != assignments.getClusterEpoch()
+                || previous.leadershipId() != assignments.getLeadershipId()) {
+            changes.release();
+        } else if (deferred.compareAndSet(false, true)) {
+            CompletableFuture.delayedExecutor(MAX_WRITE_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> {
+                        deferred.set(false);
+                        changes.release();
+                    });
+        }
+    }
+
+    /** False if the assignments only prepare tasks, or confirm and delete terminated ones. */
+    static boolean hasEffects(Assignments assignments) {
+        return assignments.getComplete() || assignments.getVolumesToDeleteCount() > 0
+                || assignments.getChangedList().stream()
+                        .anyMatch(task -> task.getDesired().getState() != TaskState.TASK_STATE_READY
+                                && task.getObservedValue() <= TaskState.TASK_STATE_RUNNING_VALUE);
+    }
+
     /** Blocks until the current record is written to the file. */
     public void flush() throws IOException {
         writeLock.lock();
         try {
             ClusterRecord latest = record.get();
             if (!latest.equals(written)) {
-                DurableFiles.replace(file, format(latest));
+                write(latest);
                 written = latest;
             }
         } finally {
@@ -71,12 +112,35 @@ public final class ClusterFile implements AutoCloseable {
         }
     }
 
+    private void write(ClusterRecord latest) throws IOException {
+        byte[] content = format(latest).getBytes(StandardCharsets.UTF_8);
+        boolean onlyIndexDigitsDiffer = content.length == writtenLength
+                && latest.equals(written.withAppliedIndex(written.epoch(), latest.index(), written.leadershipId()));
+        writtenLength = 0;
+        if (onlyIndexDigitsDiffer && Files.exists(file)) {
+            // The index is in the first sector, which a disk writes atomically. This saves a new file, a rename and the
+            // sync of their metadata, just when a container starts.
+            Files.write(file, content, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
+        } else {
+            DurableFiles.replace(file, content);
+        }
+        writtenLength = content.length;
+    }
+
     /** Flushes pending changes. */
     @Override
     public void close() throws IOException {
         closed = true;
         changes.release();
-        flush();
+        // An interrupt stops the agent, and would also abort the write.
+        boolean interrupted = Thread.interrupted();
+        try {
+            flush();
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     private void writeChanges() {

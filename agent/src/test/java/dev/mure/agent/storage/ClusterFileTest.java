@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.v1.Assignments;
+import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +69,55 @@ class ClusterFileTest {
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
                     () -> assertThat(directory.resolve("cluster")).content().contains("index=7"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READY, ASSIGNED, false", "RUNNING, ASSIGNED, true", "RUNNING, READY, true", "SHUTDOWN, RUNNING, true",
+            "REMOVE, RUNNING, true", "SHUTDOWN, SHUTDOWN, false", "RUNNING, FAILED, false"})
+    void onlyStartsAndStopsNeedTheirPositionAtOnce(String desired, String observed, boolean atOnce) {
+        assertThat(ClusterFile.hasEffects(assignments(1, TaskState.valueOf("TASK_STATE_" + desired),
+                TaskState.valueOf("TASK_STATE_" + observed)))).isEqualTo(atOnce);
+    }
+
+    @Test
+    void deletingAVolumeNeedsItsPositionAtOnceButDeletingATaskDoesNot() {
+        assertThat(ClusterFile.hasEffects(Assignments.newBuilder().addVolumesToDelete("data").build())).isTrue();
+        assertThat(ClusterFile.hasEffects(Assignments.newBuilder().addDeletedTaskIds("t1").build())).isFalse();
+    }
+
+    @Test
+    void writesThePositionOfAStartInPlaceUnlessTheLengthChanges() throws Exception {
+        Path path = directory.resolve("cluster");
+        try (ClusterFile file = ClusterFile.open(directory)) {
+            List<Object> inodes = new ArrayList<>();
+            for (long index = 98; index <= 100; index++) {
+                file.onApplied(assignments(index, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_READY));
+                String expected = "cluster=\nepoch=0\nindex=" + index + "\nmanagers=\nsettled=\n";
+                await().untilAsserted(() -> assertThat(path).hasContent(expected));
+                inodes.add(Files.getAttribute(path, "unix:ino"));
+            }
+
+            assertThat(inodes.get(1)).isEqualTo(inodes.get(0)).isNotEqualTo(inodes.get(2));
+        }
+    }
+
+    @Test
+    void anInterruptedAgentStoresItsLastPosition() throws Exception {
+        try (ClusterFile file = ClusterFile.open(directory)) {
+            file.onApplied(assignments(7, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_ASSIGNED));
+            assertThat(file.record().index()).isEqualTo(7);
+            assertThat(directory.resolve("cluster")).doesNotExist();
+            Thread.currentThread().interrupt();
+        }
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(directory.resolve("cluster")).content().contains("index=7");
+    }
+
+    private static Assignments assignments(long index, TaskState desired, TaskState observed) {
+        Assignments.Builder assignments = Assignments.newBuilder().setAppliedIndex(index);
+        assignments.addChangedBuilder().setObserved(observed).getDesiredBuilder().setState(desired);
+        return assignments.build();
     }
 
     @Test

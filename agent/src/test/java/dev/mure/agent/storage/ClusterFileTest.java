@@ -6,16 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.v1.Assignments;
 import dev.mure.v1.TaskState;
-import java.util.ArrayList;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterFileTest {
 
@@ -73,7 +73,7 @@ class ClusterFileTest {
 
     @ParameterizedTest
     @CsvSource({"READY, ASSIGNED, false", "RUNNING, ASSIGNED, true", "RUNNING, READY, true", "SHUTDOWN, RUNNING, true",
-            "REMOVE, RUNNING, true", "SHUTDOWN, SHUTDOWN, false", "RUNNING, FAILED, false"})
+        "REMOVE, RUNNING, true", "SHUTDOWN, SHUTDOWN, false", "RUNNING, FAILED, false"})
     void onlyStartsAndStopsNeedTheirPositionAtOnce(String desired, String observed, boolean atOnce) {
         assertThat(ClusterFile.hasEffects(assignments(1, TaskState.valueOf("TASK_STATE_" + desired),
                 TaskState.valueOf("TASK_STATE_" + observed)))).isEqualTo(atOnce);

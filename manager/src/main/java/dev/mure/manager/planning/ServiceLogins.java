@@ -23,6 +23,11 @@ public final class ServiceLogins {
         return serviceId + '@' + registry;
     }
 
+    /** Returns the id of the service that a login's object belongs to. */
+    public static String serviceIdOf(String objectId) {
+        return objectId.substring(0, objectId.indexOf('@'));
+    }
+
     /** Returns the service's login for the image's registry. */
     public static Optional<RegistryLogin> find(ClusterState state, String serviceId, String image) {
         return state.object(id(serviceId, ImageName.parse(image).registry())).map(NamedObject::getRegistryLogin);
@@ -52,7 +57,7 @@ public final class ServiceLogins {
         return objectIds.stream()
                 .flatMap(id -> state.object(id).stream())
                 .filter(NamedObject::hasRegistryLogin)
-                .map(login -> login.getId().substring(0, login.getId().indexOf('@')))
+                .map(login -> serviceIdOf(login.getId()))
                 .flatMap(serviceId -> state.tasksOfService(serviceId).stream());
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.manager.simulator;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.dispatcher.SessionWakeUpInvariant;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.state.events.EventReplay;
@@ -85,6 +86,7 @@ final class Simulation {
         invariants = new Invariants(trace, volumes);
         client = new SimulatedClient(this, ids);
         log.addListener(invariants::check);
+        log.addListener(new SessionWakeUpInvariant(seed % 5 < 2 ? 1 : 4)::onApplied);
         log.addListener(removals::onApplied);
         log.addListener(jobRuns::onApplied);
         log.addListener(schedules::onApplied);

@@ -1,6 +1,5 @@
 package dev.mure.manager.api.dispatcher;
 
-import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.dispatcher.PendingChanges.Scope;
@@ -86,9 +85,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private List<String> sentManagers = List.of();
     private Optional<DesiredNodeState> sentMembership = Optional.empty();
     private RouteCache.Version routeVersion = RouteCache.Version.NONE;
-    /** Time and state index of the last full comparison of the node's tasks. */
-    private long comparedNanos;
-    private long comparedIndex;
+    /** The state index of the complete assignments. */
+    private long initialIndex;
     private long sentRoutesIndex;
     private volatile long ackedRoutesIndex;
 
@@ -120,11 +118,6 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         return caller.nodeId().equals(other.caller.nodeId());
     }
 
-    /** True if the agent has volume orders. Thread-safe. */
-    boolean hasVolumeOrders() {
-        return volumeOrders.hasOrders();
-    }
-
     Phase phase() {
         return phase;
     }
@@ -140,12 +133,12 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /** Requests a full comparison, because anything sent to the agent may have changed. */
-    void onAnyChange() {
-        pendingChanges.markAll();
+    void onAnyChange(ClusterState state) {
+        pendingChanges.markAll(state);
         wake();
     }
 
-    /** Records that these tasks of the node were changed or deleted by the transition to {@code state}. */
+    /** Records that the assignments of these tasks may have been changed by the transition to {@code state}. */
     void onTasksChanged(ClusterState state, Collection<String> taskIds) {
         pendingChanges.markTasks(state, taskIds);
         wake();
@@ -279,7 +272,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void serve(List<Neighbour> neighbours) throws InterruptedException {
-        ClusterState state = applied.current();
+        ClusterState state = sessions.initialState(this);
         NodeAssignments assignments = new NodeAssignments(nodeId);
         onActivity();
         phase = Phase.SERVING;
@@ -293,56 +286,35 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         sendMembership(state);
         send(assignments.complete(state, PredecessorNodes.defunctNodes(state, neighbours)));
         volumeOrders.takeUnsent(state, nodeId).ifPresent(stream::send);
-        recordComparison(state);
+        initialIndex = state.index();
         while (!isEnded()) {
             boolean ready = stream.isReady();
-            // Take the changes before reading the state, which must be at least as new as they are.
             Scope scope = ready ? pendingChanges.take() : new Scope.Nothing();
             state = applied.current();
             if (!isCurrentSession(state)) {
                 end(SessionRegistry.tryAnother("the session was lost or replaced by a newer one"));
                 return;
             }
-            Optional<AgentMessage> message = stream.take();
-            message.ifPresent(this::receive);
+            stream.take().ifPresent(this::receive);
             if (ready) {
                 sendAcknowledgement();
-                sendChanges(scope, state, assignments);
+                sendChanges(scope, assignments);
                 queries.pollUnsent().ifPresent(this::send);
                 sendRoutes(state);
-            }
-            if (message.isPresent() && needsFullComparison(message.get(), state)) {
-                onAnyChange();
             }
             awaitWakeup();
         }
     }
 
-    /**
-     * Changes that did not wake this session are sent about once per heartbeat. In an idle cluster heartbeats trigger
-     * no comparison.
-     */
-    private boolean needsFullComparison(AgentMessage message, ClusterState state) {
-        return state.index() != comparedIndex && (message.hasHeartbeat()
-                || sessions.nanoTime() - comparedNanos > Durations.toNanos(sessions.timing().heartbeatPeriod(state)));
-    }
-
-    private void sendChanges(Scope scope, ClusterState state, NodeAssignments assignments) {
-        if (scope instanceof Scope.Everything) {
+    private void sendChanges(Scope scope, NodeAssignments assignments) {
+        if (scope instanceof Scope.Everything(ClusterState state) && state.index() > initialIndex) {
             sendManagers(state);
             sendMembership(state);
             send(assignments.changes(state));
             volumeOrders.takeUnsent(state, nodeId).ifPresent(stream::send);
-            recordComparison(state);
-        } else if (scope instanceof Scope.Tasks(ClusterState changedState, Set<String> ids)
-                && changedState.index() > comparedIndex) {
-            send(assignments.changes(changedState, ids));
+        } else if (scope instanceof Scope.Tasks(ClusterState state, Set<String> ids) && state.index() > initialIndex) {
+            send(assignments.changes(state, ids));
         }
-    }
-
-    private void recordComparison(ClusterState state) {
-        comparedIndex = state.index();
-        comparedNanos = sessions.nanoTime();
     }
 
     private void send(AgentQuery query) {

@@ -27,8 +27,8 @@ final class SessionImages {
         if (heartbeat.hasImages()) {
             inventory = Optional.of(heartbeat.getImages());
         }
-        boolean unchanged = derivedFrom.filter(state::hasSameObjects).filter(state::hasSameNodes).isPresent();
-        if (inventory.isPresent() && (heartbeat.hasImages() || !unchanged)) {
+        if (inventory.isPresent() && (heartbeat.hasImages()
+                || derivedFrom.filter(state::hasSameObjects).filter(state::hasSameNodes).isEmpty())) {
             summary = ImageCopies.summarize(state, inventory.get());
             Set<String> stored = Set.copyOf(summary.getStoredList());
             kept = RetainedImages.newBuilder().addAllDigests(ImageCopies.keptBy(state, nodeId, stored)).build();

@@ -3,9 +3,6 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.enrolment.DesiredMembership;
-import dev.mure.manager.planning.ServiceLogins;
-import dev.mure.manager.planning.storage.NodeVolumeOrders;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -13,11 +10,8 @@ import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.Node;
 import dev.mure.v1.Session;
 import dev.mure.v1.SessionLost;
-import dev.mure.v1.Task;
-import dev.mure.v1.VolumeHolder;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +20,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * Tracks the sessions that this manager holds, one per node. Reports a session as lost when the state assigns it to
@@ -62,7 +54,12 @@ final class SessionRegistry {
     /** The leader at the last tick. */
     private volatile Optional<String> leader = Optional.empty();
     private long leaderSeenNanos;
-    /** The state after the last change. Confined to the thread that follows the state. */
+    /**
+     * The sessions that began with a newer state than {@code seen}, with its index. If that state is skipped, no
+     * difference between two seen states tells what they have to send.
+     */
+    private final Map<AgentSession, Long> ahead = new HashMap<>();
+    /** The state after the last change. Guarded by {@code ahead}. */
     private ClusterState seen = ClusterState.empty();
 
     SessionRegistry(String managerId, AppliedState applied, KnownLeader leadership, ReportQueue reports,
@@ -173,30 +170,57 @@ final class SessionRegistry {
         }
     }
 
+    /** Returns the state from which a session sends its complete assignments. */
+    ClusterState initialState(AgentSession session) {
+        synchronized (ahead) {
+            ClusterState state = applied.current();
+            if (state.index() != seen.index()) {
+                ahead.put(session, state.index());
+            }
+            return state;
+        }
+    }
+
     /** Wakes the sessions that a state change affects, and reports lost sessions. */
     void onStateChanged(ClusterState state, StateDelta delta) {
+        ClusterState before = advanceTo(state);
+        // Nothing else would send the change if the selection failed.
+        AffectedSessions affected = AffectedSessions.ALL;
+        try {
+            affected = AffectedSessions.of(before, state, delta);
+        } finally {
+            wake(affected, state);
+        }
         if (delta.restored()) {
-            all.forEach(AgentSession::onAnyChange);
-            seen = state;
             reportLosses(state);
-            return;
         }
-        boolean managersMayDiffer =
-                delta.nodes().stream().anyMatch(id -> state.node(id).map(Node::hasManager).orElse(true));
-        if (managersMayDiffer || delta.cluster()) {
-            all.forEach(AgentSession::onAnyChange);
-        } else {
-            affectedNodeIds(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::onAnyChange);
-            if (!delta.objects().isEmpty() || !delta.nodes().isEmpty()) {
-                // The changed object need not name the node whose order it withdraws.
-                all.stream().filter(AgentSession::hasVolumeOrders).forEach(AgentSession::onAnyChange);
-            }
-            changedTasks(state, delta).forEach((session, ids) -> session.onTasksChanged(state, ids));
-        }
-        seen = state;
         for (String id : delta.nodes()) {
             state.node(id).ifPresentOrElse(this::reportLoss, () -> endedByAgent.remove(id));
         }
+    }
+
+    /** Records the state as seen, and returns the previous one. */
+    private ClusterState advanceTo(ClusterState state) {
+        synchronized (ahead) {
+            ahead.forEach((session, index) -> {
+                if (index < state.index()) {
+                    session.onAnyChange(state);
+                }
+            });
+            ahead.values().removeIf(index -> index <= state.index());
+            ClusterState before = seen;
+            seen = state;
+            return before;
+        }
+    }
+
+    private void wake(AffectedSessions affected, ClusterState state) {
+        if (affected.isAll()) {
+            all.forEach(session -> session.onAnyChange(state));
+        }
+        affected.nodeIds().forEach(id -> find(id).ifPresent(session -> session.onAnyChange(state)));
+        affected.taskIdsByNode()
+                .forEach((id, taskIds) -> find(id).ifPresent(session -> session.onTasksChanged(state, taskIds)));
     }
 
     /** Updates the routes and returns the number of sessions that have new routes to send. */
@@ -208,43 +232,6 @@ final class SessionRegistry {
         // A new session waits for routes that are at least as new as its opening.
         delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wake);
         return 0;
-    }
-
-    private Map<AgentSession, List<String>> changedTasks(ClusterState state, StateDelta delta) {
-        Map<AgentSession, List<String>> tasks = new HashMap<>();
-        BiConsumer<String, String> add = (taskId, nodeId) -> find(nodeId)
-                .ifPresent(session -> tasks.computeIfAbsent(session, _ -> new ArrayList<>()).add(taskId));
-        delta.tasks().forEach(id -> state.task(id).ifPresent(task -> add.accept(id, task.getNodeId())));
-        delta.removedTasks().forEach(add);
-        return tasks;
-    }
-
-    /** Returns the ids of the nodes that are affected by more than task changes. */
-    private Stream<String> affectedNodeIds(ClusterState state, StateDelta delta) {
-        Stream<String> withVolumes = delta.objects()
-                .stream()
-                .flatMap(id -> state.object(id).stream())
-                .flatMap(object -> object.getVolume().getHoldersList().stream())
-                .filter(VolumeHolder::getDeleting)
-                .map(VolumeHolder::getNodeId);
-        // Assignments include the published ports of the task's service, and a revision's policies are changed in
-        // place.
-        Stream<String> withServices = delta.services()
-                .stream()
-                .flatMap(id -> state.service(id).stream())
-                .filter(service -> service.getMeta().getVersion() > seen.index() || state.revisionsOf(service.getId())
-                        .stream().anyMatch(revision -> revision.getMeta().getVersion() > seen.index()
-                                && TaskFailures.hasOtherChanges(seen, revision)))
-                .flatMap(service -> state.tasksOfService(service.getId()).stream())
-                .map(Task::getNodeId);
-        Stream<String> withOrders = delta.objects().stream().flatMap(id -> state.object(id).stream())
-                .flatMap(object -> NodeVolumeOrders.affectedNodeIds(object).stream());
-        Stream<String> withLogins = ServiceLogins.affectedTasks(state, delta.objects()).map(Task::getNodeId);
-        return Stream
-                .of(delta.nodes().stream(), withVolumes, withOrders, withServices,
-                        withLogins)
-                .flatMap(nodes -> nodes)
-                .distinct();
     }
 
     private void reportLosses(ClusterState state) {

@@ -6,10 +6,10 @@ import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.VolumeOrders;
 import java.util.Optional;
 
-/** Tracks the volume orders that one session has sent. Only {@link #hasOrders} is thread-safe. */
+/** Tracks the volume orders that one session has sent. Not thread-safe. */
 final class SessionVolumeOrders {
 
-    private volatile Optional<VolumeOrders> sent = Optional.empty();
+    private Optional<VolumeOrders> sent = Optional.empty();
     private ClusterState checkedState = ClusterState.empty();
 
     /** Returns the message with the node's orders, unless the agent has them or cannot execute any. */
@@ -26,9 +26,5 @@ final class SessionVolumeOrders {
         }
         sent = orders;
         return Optional.of(ManagerMessage.newBuilder().setVolumeOrders(orders.get()).build());
-    }
-
-    boolean hasOrders() {
-        return sent.filter(orders -> !orders.equals(VolumeOrders.getDefaultInstance())).isPresent();
     }
 }

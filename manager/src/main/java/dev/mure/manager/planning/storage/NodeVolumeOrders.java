@@ -26,10 +26,19 @@ public final class NodeVolumeOrders {
         return orders.build();
     }
 
-    /**
-     * Returns the nodes that may get new orders because the object has changed. Nodes that have orders already are
-     * checked after every change of an object or a node.
-     */
+    /** Returns the nodes of running moves and backups, whose orders also depend on other objects and on nodes. */
+    public static List<String> busyNodeIds(ClusterState state) {
+        List<String> nodeIds = new ArrayList<>();
+        VolumeMoves.active(state).forEach(move -> nodeIds.addAll(affectedNodeIds(move)));
+        for (NamedObject record : BackupRecords.all(state)) {
+            if (!record.getVolumeBackups().getRun().getOperationId().isEmpty()) {
+                nodeIds.addAll(affectedNodeIds(record));
+            }
+        }
+        return nodeIds;
+    }
+
+    /** Returns the nodes that may have orders because of this version of an object. */
     public static List<String> affectedNodeIds(NamedObject changed) {
         List<String> nodeIds = new ArrayList<>();
         if (changed.hasVolumeMove()) {

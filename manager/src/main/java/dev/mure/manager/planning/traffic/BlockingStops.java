@@ -26,7 +26,7 @@ public final class BlockingStops {
     }
 
     /** Returns the ids of the service's blocking tasks. */
-    static List<String> taskIds(ClusterState state, Service service) {
+    public static List<String> taskIds(ClusterState state, Service service) {
         if (!hasDefaultDrainPeriod(service) || isServing(state, service)) {
             return List.of();
         }

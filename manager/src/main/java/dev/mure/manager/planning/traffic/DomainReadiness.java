@@ -42,13 +42,17 @@ public final class DomainReadiness {
      * and only for domains that the service has served, so that a domain that never worked blocks no update.
      */
     public List<Integer> awaitedPorts(Task task) {
-        if (service.getEndpoint().getDomainsCount() == 0
-                || !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING)
-                || !hasUnfinishedRollout()) {
+        if (!awaitsPorts(state, service)
+                || !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING)) {
             return List.of();
         }
         NavigableSet<String> served = recordedAsServed(task.getRevision());
         return ports(domains(task).filter(domain -> served.contains(DomainText.address(domain))));
+    }
+
+    /** True if the service's starting tasks may have awaited ports. */
+    public static boolean awaitsPorts(ClusterState state, Service service) {
+        return service.getEndpoint().getDomainsCount() > 0 && hasUnfinishedRollout(state, service);
     }
 
     /** Returns the name and path of each domain that a running task serves, or that the service served earlier. */
@@ -70,7 +74,8 @@ public final class DomainReadiness {
                 || (service.hasReplicated() && service.getReplicated().getReplicas() == 0)) {
             return true;
         }
-        if (hasUnfinishedRollout() || state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
+        if (hasUnfinishedRollout(state, service)
+                || state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
             return false;
         }
         List<Task> running = state.tasksOfService(service.getId()).stream()
@@ -78,7 +83,7 @@ public final class DomainReadiness {
         return !running.isEmpty() && running.stream().allMatch(task -> accepts(task, domain.getTarget()));
     }
 
-    private boolean hasUnfinishedRollout() {
+    private static boolean hasUnfinishedRollout(ClusterState state, Service service) {
         return state.rollout(service.getId())
                 .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)).isPresent();
     }

@@ -31,6 +31,7 @@ class SecondSnapshotTest {
     @Test
     void loadsASnapshotThatArrivesWhileAnotherIsLoading() throws Exception {
         CountDownLatch installed = new CountDownLatch(2);
+        CountDownLatch written = new CountDownLatch(1);
         AtomicBoolean first = new AtomicBoolean(true);
         try (TestCluster cluster = TestCluster.withFrequentSnapshots(dir).grow(3);
                 LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
@@ -45,10 +46,13 @@ class SecondSnapshotTest {
             cluster.network().beforeLastSnapshotChunk(() -> {
                 if (first.getAndSet(false)) {
                     cluster.writeUntilPurged(cluster.leader(), cluster.leader().feed().logIndex() + 1);
+                    written.countDown();
                 }
             });
 
             cluster.restart(offline);
+            // On a busy host, the leader gives up on the held snapshot and sends others while the writes go on.
+            assertThat(written.await(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
             assertThat(installed.await(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
             cluster.awaitConvergence();
         }

@@ -309,12 +309,16 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until every running member has the leader's state. */
+    /** Waits until every running member has the leader's state, which may still be changing. */
     public void awaitConvergence() throws Exception {
-        ClusterState expected = leader().feed().current();
-        for (RaftMember member : members) {
-            ClusterState state = member.feed().awaitIndex(expected.index(), TIMEOUT);
-            assertThat(contents(state)).isEqualTo(contents(expected));
+        List<ClusterState> states = await("all members are at the leader's index").atMost(TIMEOUT)
+                .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
+                .until(() -> {
+                    leader();
+                    return members.stream().map(member -> member.feed().current()).toList();
+                }, current -> current.stream().mapToLong(ClusterState::index).distinct().count() == 1);
+        for (ClusterState state : states) {
+            assertThat(contents(state)).isEqualTo(contents(states.getFirst()));
         }
     }
 

@@ -7,22 +7,29 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.browser.Browser;
 import dev.mure.it.cluster.CpuTime;
+import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.fleet.Fleet;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Distribution;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
+import dev.mure.lab.Network;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /**
  * Measures three real managers with a fleet of simulated nodes: while idle, with the web UI open, during a rolling
@@ -33,6 +40,8 @@ final class FleetBenchmark implements Benchmark {
     private static final int SERVICES = 200;
     private static final int UPDATED_TASKS = 1_000;
     private static final int PARALLELISM = 20;
+    private static final int CREATING_CLIENTS = 4;
+    private static final int LEADER_SESSIONS_PERCENT = 80;
     /**
      * Number of nodes to kill one at a time. Several samples are needed because the recovery time depends on when the
      * last heartbeat was sent.
@@ -41,16 +50,18 @@ final class FleetBenchmark implements Benchmark {
     private static final String UPDATED_SERVICE = "updated";
     private static final String MANAGER_HOST_IMAGE = "redis:3.0.6";
     private static final Duration IDLE_PERIOD = Duration.ofSeconds(10);
+    /** Time for the tasks of a node that was marked down to start elsewhere. */
+    private static final Duration SETTLING_PERIOD = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @Override
     public List<String> options() {
-        return List.of("--agents", "--tasks");
+        return List.of("--agents", "--tasks", "--only", "--rounds");
     }
 
     @Override
     public List<String> flags() {
-        return List.of("--published", "--no-page");
+        return List.of("--published", "--no-page", "--busy", "--previous");
     }
 
     @Override
@@ -60,34 +71,67 @@ final class FleetBenchmark implements Benchmark {
         if (agents < 10 || tasks < UPDATED_TASKS) {
             throw new IllegalArgumentException("a fleet has at least 10 agents and " + UPDATED_TASKS + " tasks");
         }
+        Scenario scenario = new Scenario(agents, tasks, options.choice("--only", "all", "update", "leader-host"),
+                options.number("--rounds", 1));
         JsonObject json = new JsonObject();
         json.addProperty("measured", "three managers with simulated nodes");
         json.addProperty("agents", agents);
         json.addProperty("tasks", tasks);
+        measure(Distribution.ofThisBuild(), scenario, options, json);
+        if (options.has("--previous")) {
+            BenchMain.progress("The same with the managers of the previous release");
+            JsonObject previous = new JsonObject();
+            measure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), scenario, options, previous);
+            json.add("previous", previous);
+        }
+        return json;
+    }
+
+    private static void measure(Distribution managers, Scenario scenario, CommandLineOptions options, JsonObject json)
+            throws IOException, InterruptedException {
         // Linux divides CPU time evenly among sessions. Without a session per process, a manager's single GC thread
         // would queue behind the threads of all processes.
         ClusterShape shape = ClusterShape.of(3, 0).with(Set.of(ClusterShape.Equipment.SESSION));
-        try (ClusterHarness cluster = ClusterHarness.start(shape, new AgentRuntime.Processes());
+        try (ClusterHarness cluster =
+                ClusterHarness.start(shape, new AgentRuntime.Processes(), new Network.Loopback(), managers);
                 Fleet fleet = new Fleet(cluster)) {
-            Run run = new Run(cluster, fleet, tasks, json);
-            fleet.growTo(agents);
+            Run run = new Run(cluster, fleet, scenario.tasks(), json);
+            fleet.growTo(scenario.agents());
             run.deploy(options.has("--published"));
             long term = cluster.reader().cluster().getTerm();
-            run.measureIdle();
-            run.measureServiceList();
-            if (Browser.isInstalled() && !options.has("--no-page")) {
-                new UiMeasurements(cluster, "service-0").measure(json);
+            if (scenario.includes("idle")) {
+                run.measureIdle();
+                run.measureServiceList();
+                if (Browser.isInstalled() && !options.has("--no-page")) {
+                    new UiMeasurements(cluster, "service-0").measure(json);
+                }
             }
-            run.measureUpdate();
-            for (int i = 1; i <= SINGLE_NODE_KILLS; i++) {
-                run.killNodes("dead_node_" + i, 1);
+            if (scenario.includes("update")) {
+                run.measureUpdate();
             }
-            run.killNodes("dead_tenth", agents / 10);
+            if (scenario.includes("workers")) {
+                for (int i = 1; i <= SINGLE_NODE_KILLS; i++) {
+                    run.killNodes("dead_node_" + i, 1);
+                }
+                run.killNodes("dead_tenth", scenario.agents() / 10);
+            }
             run.report("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
-            run.killLeader();
-            run.killManagerHost();
+            if (scenario.includes("leader")) {
+                run.killLeader();
+            }
+            if (scenario.includes("leader-host")) {
+                for (int round = 1; round <= scenario.rounds(); round++) {
+                    run.killLeaderHost(round, options.has("--busy"));
+                }
+            }
         }
-        return json;
+    }
+
+    private record Scenario(int agents, int tasks, String only, int rounds) {
+
+        boolean includes(String part) {
+            return only.equals("all") || only.equals(part);
+        }
     }
 
     private record Run(ClusterHarness cluster, Fleet fleet, int tasks, JsonObject json) {
@@ -100,9 +144,15 @@ final class FleetBenchmark implements Benchmark {
             }
             reportTime("all_started_s", () -> {
                 cluster.control().create(updated.build());
-                for (int i = 0; i < SERVICES - 1; i++) {
-                    cluster.control().create(
-                            Specs.service("service-" + i, "other:1", (tasks - UPDATED_TASKS + i) / (SERVICES - 1)));
+                // Sequential requests would measure their own latency rather than the tasks.
+                try (ExecutorService clients = Executors.newFixedThreadPool(CREATING_CLIENTS)) {
+                    List<CompletableFuture<Void>> created = new ArrayList<>();
+                    for (int i = 0; i < SERVICES - 1; i++) {
+                        ServiceSpec spec =
+                                Specs.service("service-" + i, "other:1", (tasks - UPDATED_TASKS + i) / (SERVICES - 1));
+                        created.add(CompletableFuture.runAsync(() -> cluster.control().create(spec), clients));
+                    }
+                    created.forEach(CompletableFuture::join);
                 }
             }, () -> fleet.runningTasks() == tasks);
         }
@@ -154,34 +204,53 @@ final class FleetBenchmark implements Benchmark {
             report("leader_heap_mb", ProcessMemory.afterCollection(cluster.leader().process().pid()).heap() >> 10);
         }
 
-        /** Silences the leader and a real agent on its node, so that the leader's other agents reconnect at once. */
-        void killManagerHost() {
+        /** Silences the leader, which holds most sessions, and a real agent on its node. */
+        void killLeaderHost(int round, boolean busy) throws IOException, InterruptedException {
+            cluster.processes().stream().filter(process -> !process.isAlive()).forEach(MureProcess::start);
+            await("all managers").atMost(TIMEOUT).until(() -> managers().stream().allMatch(NodeView::getReachable));
             ManagerNode leader = cluster.awaitLeader();
             MureProcess agent = cluster.createUntracked("agent", leader.name(), List.of("--join", leader.address()));
             agent.start();
-            cluster.processes().stream().filter(process -> !process.isAlive()).forEach(MureProcess::start);
-            await("all managers and the new agent").atMost(TIMEOUT).until(this::managersAndTheirAgentAreReady);
+            await("the new agent").atMost(TIMEOUT).until(() -> managers().stream().map(NodeView::getNode)
+                    .anyMatch(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0));
             // The task is scheduled on the new agent, which has the fewest tasks.
-            cluster.control().create(Specs.service("on-manager", MANAGER_HOST_IMAGE, 1));
+            cluster.control().create(Specs.service("on-manager-" + round, MANAGER_HOST_IMAGE, 1));
             await("the task on the manager's node").atMost(TIMEOUT).until(() -> !cluster.taskProcesses().isEmpty());
+            fleet.gatherSessions(leader, fleet.size() * LEADER_SESSIONS_PERCENT / 100);
+
+            String name = "dead_leader_host_" + round;
+            report(name + "_sessions", fleet.sessionsOn(leader));
             List<MureProcess> host = List.of(leader.process(), agent);
             long startedBefore = fleet.startedTasks();
-            reportTime("dead_manager_host_task_elsewhere_s", () -> host.forEach(MureProcess::pause),
-                    () -> fleet.runningTasks(MANAGER_HOST_IMAGE) == 1);
-            report("dead_manager_host_other_tasks_replaced", fleet.startedTasks() - startedBefore - 1);
+            long attemptsBefore = fleet.attempts();
+            try (BusyProcesses _ = new BusyProcesses(busy ? 1 : 0)) {
+                long startNanos = System.nanoTime();
+                host.forEach(MureProcess::pause);
+                CompletableFuture<Void> replaced = CompletableFuture.runAsync(() -> reportTime(
+                        name + "_task_elsewhere_s", startNanos,
+                        () -> fleet.runningTasks(MANAGER_HOST_IMAGE) == round));
+                reportTime(name + "_all_back_s", startNanos, () -> fleet.hasLeft(leader));
+                replaced.join();
+                Thread.sleep(SETTLING_PERIOD);
+            }
+            report(name + "_attempts", fleet.attempts() - attemptsBefore);
+            report(name + "_other_tasks_replaced", fleet.startedTasks() - startedBefore - 1);
             host.forEach(MureProcess::kill);
+            cluster.taskProcesses().values().stream().flatMap(Set::stream)
+                    .forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
         }
 
-        private boolean managersAndTheirAgentAreReady() {
-            List<NodeView> managers = cluster.reader().nodes().stream()
-                    .filter(node -> node.getNode().hasManager()).toList();
-            return managers.stream().allMatch(NodeView::getReachable)
-                    && managers.stream().anyMatch(node -> node.getNode().hasSession());
+        private List<NodeView> managers() {
+            return cluster.reader().nodes().stream().filter(node -> node.getNode().hasManager()).toList();
         }
 
         private void reportTime(String name, Runnable action, Callable<Boolean> done) {
             long startNanos = System.nanoTime();
             action.run();
+            reportTime(name, startNanos, done);
+        }
+
+        private void reportTime(String name, long startNanos, Callable<Boolean> done) {
             await(name).atMost(TIMEOUT).until(done);
             reportRounded(name, (System.nanoTime() - startNanos) / 1e9);
         }
@@ -190,7 +259,7 @@ final class FleetBenchmark implements Benchmark {
             report(name, Measurements.rounded(value));
         }
 
-        void report(String name, Number value) {
+        synchronized void report(String name, Number value) {
             json.addProperty(name, value);
             BenchMain.progress(name + ": " + json.get(name));
         }

@@ -10,7 +10,6 @@ import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -50,8 +49,7 @@ final class IdleElectionsBenchmark implements Benchmark {
             double electionsBefore = sum(cluster, ELECTIONS);
             double leaderChangesBefore = sum(cluster, LEADER_CHANGES);
             double termBefore = ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term");
-            List<Process> burners = startCpuBurners(load);
-            try {
+            try (BusyProcesses _ = new BusyProcesses(load)) {
                 long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
                 while (System.nanoTime() < deadline) {
                     Thread.sleep(POLL_INTERVAL);
@@ -60,8 +58,6 @@ final class IdleElectionsBenchmark implements Benchmark {
                 }
                 json.addProperty("load_average",
                         Measurements.rounded(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage()));
-            } finally {
-                burners.forEach(Process::destroyForcibly);
             }
             json.addProperty("elections", (int) (sum(cluster, ELECTIONS) - electionsBefore));
             json.addProperty("leader_changes", (int) (sum(cluster, LEADER_CHANGES) - leaderChangesBefore));
@@ -77,14 +73,5 @@ final class IdleElectionsBenchmark implements Benchmark {
             sum += ScrapedMetrics.of(manager).value(counter);
         }
         return sum;
-    }
-
-    private static List<Process> startCpuBurners(int count) throws IOException {
-        List<Process> burners = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            // The loop exits with this process, however this process ends.
-            burners.add(new ProcessBuilder("sh", "-c", "while kill -0 $PPID; do :; done").start());
-        }
-        return burners;
     }
 }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -56,6 +57,42 @@ public final class Fleet implements AutoCloseable {
                         && node.getSession().getLostClockMillis() == 0
                         && liveManagerIds.contains(node.getSession().getManagerId()))
                 .count();
+    }
+
+    /** Moves sessions to the manager until it holds at least the given number. */
+    public void gatherSessions(ManagerNode manager, int count) {
+        while (sessionsOn(manager) < count) {
+            List<SimulatedNode> moved = liveNodes().filter(node -> !isOn(manager, node))
+                    .limit(Math.min(JOIN_BATCH_SIZE, count - sessionsOn(manager))).toList();
+            moved.forEach(node -> node.moveTo(manager.address()));
+            Awaitility.await("nodes that move").atMost(JOIN_TIMEOUT)
+                    .until(() -> moved.stream().allMatch(node -> isOn(manager, node)));
+            moved.forEach(SimulatedNode::reachAllManagers);
+        }
+    }
+
+    /** Returns the number of live nodes that assume that they have a session with the manager. */
+    public long sessionsOn(ManagerNode manager) {
+        return liveNodes().filter(node -> isOn(manager, node)).count();
+    }
+
+    private static boolean isOn(ManagerNode manager, SimulatedNode node) {
+        return node.manager().equals(Optional.of(manager.address()));
+    }
+
+    /** Returns true if every live node has been welcomed by a manager other than the given one. */
+    public boolean hasLeft(ManagerNode manager) {
+        return liveNodes().allMatch(node -> node.manager().isPresent() && !isOn(manager, node));
+    }
+
+    /** Returns the number of attempts to open a session so far. */
+    public long attempts() {
+        return nodes.stream().mapToLong(SimulatedNode::attempts).sum();
+    }
+
+    /** Returns the number of live nodes. */
+    public int size() {
+        return (int) liveNodes().count();
     }
 
     /** Simulates a power failure on {@code count} live nodes, and returns the number of tasks that they ran. */

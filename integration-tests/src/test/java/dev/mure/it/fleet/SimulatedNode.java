@@ -26,6 +26,7 @@ import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RequestsCounted;
 import io.grpc.CallOptions;
@@ -33,8 +34,11 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,6 +47,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -55,7 +60,13 @@ final class SimulatedNode implements AutoCloseable {
     private final String name;
     private final NoOpRuntime runtime = new NoOpRuntime();
     private final Thread thread;
+    private final AtomicLong attempts = new AtomicLong();
     private volatile boolean dead;
+    private volatile Optional<Connection> session = Optional.empty();
+    /** If present, all other managers are unreachable. */
+    private volatile Optional<String> onlyManager = Optional.empty();
+
+    private record Connection(String manager, ClientCall<?, ?> call) {}
 
     /** Joins the cluster and runs a session until closed. */
     SimulatedNode(String name, Path directory, JoinToken token, List<String> managers) {
@@ -120,22 +131,82 @@ final class SimulatedNode implements AutoCloseable {
         while (dead && !Thread.currentThread().isInterrupted()) {
             LockSupport.park();
         }
-        return ManagerConnection.channelBuilder(address, tls).intercept(new DropMessagesWhenDead()).build();
+        ManagedChannel channel =
+                ManagerConnection.channelBuilder(address, tls).intercept(new SessionInterceptor(address)).build();
+        return onlyManager.orElse(address).equals(address) ? channel : channel.shutdownNow();
     }
 
-    private final class DropMessagesWhenDead implements ClientInterceptor {
+    /** Tracks the session, and drops its messages once the node is dead. */
+    private final class SessionInterceptor implements ClientInterceptor {
+
+        private final String manager;
+
+        SessionInterceptor(String manager) {
+            this.manager = manager;
+        }
+
         @Override
         public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-            boolean isSession = method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName());
-            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+            ClientCall<Q, R> call = next.newCall(method, options);
+            if (!method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName())) {
+                return call;
+            }
+            attempts.incrementAndGet();
+            return new SimpleForwardingClientCall<>(call) {
+                @Override
+                public void start(Listener<R> listener, Metadata headers) {
+                    super.start(trackSession(listener, Optional.of(new Connection(manager, call))), headers);
+                }
+
                 @Override
                 public void sendMessage(Q message) {
-                    if (!(dead && isSession)) {
+                    if (!dead) {
                         super.sendMessage(message);
                     }
                 }
             };
         }
+
+        private <R> ClientCall.Listener<R> trackSession(ClientCall.Listener<R> listener,
+                Optional<Connection> connection) {
+            return new SimpleForwardingClientCallListener<>(listener) {
+                @Override
+                public void onMessage(R message) {
+                    if (message instanceof ManagerMessage received && received.hasWelcome()) {
+                        session = connection;
+                    }
+                    super.onMessage(message);
+                }
+
+                @Override
+                public void onClose(Status status, Metadata trailers) {
+                    if (session.equals(connection)) {
+                        session = Optional.empty();
+                    }
+                    super.onClose(status, trailers);
+                }
+            };
+        }
+    }
+
+    /** Returns the address of the manager that has welcomed this node, until the node's stream ends. */
+    Optional<String> manager() {
+        return session.map(Connection::manager);
+    }
+
+    /** Returns the number of attempts to open a session so far. */
+    long attempts() {
+        return attempts.get();
+    }
+
+    /** Ends the session, and makes all other managers unreachable until {@link #reachAllManagers}. */
+    void moveTo(String manager) {
+        onlyManager = Optional.of(manager);
+        session.ifPresent(connection -> connection.call().cancel("moving to another manager", null));
+    }
+
+    void reachAllManagers() {
+        onlyManager = Optional.empty();
     }
 
     /** Simulates a power failure: the node stops sending, without closing its connection. */

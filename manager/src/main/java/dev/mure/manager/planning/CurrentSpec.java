@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Compares a service's tasks with the spec that they should run now. A task is up to date if it runs the current
@@ -60,6 +61,20 @@ public final class CurrentSpec {
                     case PLACEMENT -> isOnEligibleNode(task);
                     case OTHER -> false;
                 };
+    }
+
+    /**
+     * Returns what the node of a running task of this revision must meet for the task to stay there; empty if every
+     * node does. That is the current placement if the revision differs only in it, and otherwise its own constraints.
+     */
+    Optional<Predicate<Node>> nodeRequirementOf(long revision) {
+        if (revision != service.getRevision()
+                && differenceByRevision.computeIfAbsent(revision, this::difference) == Difference.PLACEMENT) {
+            return Optional.of(currentPlacement());
+        }
+        return state.revision(service.getId(), revision).map(own -> own.getTask().getPlacement())
+                .filter(placement -> placement.getConstraintsCount() > 0)
+                .map(placement -> Constraints.of(placement)::isMetBy);
     }
 
     /** True if the task has the current revision or, in a job, an earlier revision of the same run. */
@@ -177,8 +192,12 @@ public final class CurrentSpec {
     }
 
     private boolean meetsPlacement(String nodeId) {
-        Optional<Node> node = state.node(nodeId);
-        return spec.isPresent() && node.isPresent() && Constraints.areMet(spec.get().getPlacement(), node.get())
-                && Platforms.of(current.orElseThrow()).isMetBy(node.get());
+        return current.isPresent() && state.node(nodeId).filter(currentPlacement()).isPresent();
+    }
+
+    private Predicate<Node> currentPlacement() {
+        Constraints constraints = Constraints.of(spec.orElseThrow().getPlacement());
+        Platforms platforms = Platforms.of(current.orElseThrow());
+        return node -> constraints.isMetBy(node) && platforms.isMetBy(node);
     }
 }

@@ -35,6 +35,7 @@ public final class DisruptionBudget {
     private final Optional<Rollout> rollout;
     private final UpdateConfig policy;
     private final List<Slot> slots;
+    private final int total;
     private final long nowMillis;
 
     /**
@@ -43,11 +44,21 @@ public final class DisruptionBudget {
      * @param slots the slots to count
      */
     public DisruptionBudget(ClusterState state, Service service, List<Slot> slots, long nowMillis) {
+        this(state, service, slots, 0, nowMillis);
+    }
+
+    /**
+     * Creates the budget from a part of the slots.
+     *
+     * @param quietSlots the number of further slots, which are all {@linkplain QuietSlots quiet}
+     */
+    public DisruptionBudget(ClusterState state, Service service, List<Slot> slots, int quietSlots, long nowMillis) {
         this.state = state;
         this.service = service;
         this.rollout = state.rollout(service.getId());
         this.policy = rollout.filter(RolloutStates::isInProgress).map(Rollout::getPolicy).orElse(service.getUpdate());
         this.slots = slots;
+        this.total = slots.size() + quietSlots;
         this.nowMillis = nowMillis;
     }
 
@@ -83,8 +94,8 @@ public final class DisruptionBudget {
 
     private int allowed() {
         return service.hasMaxUnavailable()
-                ? Math.max(1, Shares.of(service.getMaxUnavailable(), slots.size()))
-                : lanes(policy.getParallelism(), slots.size());
+                ? Math.max(1, Shares.of(service.getMaxUnavailable(), total))
+                : lanes(policy.getParallelism(), total);
     }
 
     private boolean countsAsUnavailable(Slot slot) {
@@ -95,10 +106,7 @@ public final class DisruptionBudget {
 
     private boolean mayRecover(Slot slot) {
         List<Task> desiredTasks = slot.desiredTasks();
-        Optional<SlotProgress> progress = rollout.stream()
-                .flatMap(update -> update.getSlotsList().stream())
-                .filter(entry -> entry.getSlot() == slot.number())
-                .findFirst();
+        Optional<SlotProgress> progress = rollout.flatMap(update -> RolloutStates.progressOf(update, slot.number()));
         boolean failed = progress
                 .filter(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0)
                 .isPresent();

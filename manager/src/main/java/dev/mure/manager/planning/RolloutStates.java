@@ -6,6 +6,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
+import dev.mure.v1.SlotProgress;
 import java.util.List;
 import java.util.Optional;
 
@@ -84,5 +85,24 @@ public final class RolloutStates {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_PAUSED -> true;
             default -> false;
         };
+    }
+
+    /** Returns a slot's progress. Uses binary search, because the entries are sorted and may number thousands. */
+    public static Optional<SlotProgress> progressOf(Rollout rollout, int slot) {
+        List<SlotProgress> slots = rollout.getSlotsList();
+        int low = 0;
+        int high = slots.size() - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            SlotProgress entry = slots.get(middle);
+            if (entry.getSlot() == slot) {
+                return Optional.of(entry);
+            } else if (entry.getSlot() < slot) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return Optional.empty();
     }
 }

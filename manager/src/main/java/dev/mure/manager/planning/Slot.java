@@ -1,10 +1,12 @@
 package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.SlotIndex;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +54,24 @@ public record Slot(SlotId id, List<Task> tasks) {
     /** Returns the slots of a service that {@link #exists exist}, sorted by number. */
     public static List<Slot> existingOf(ClusterState state, String serviceId) {
         return allOf(state, serviceId).stream().filter(Slot::exists).toList();
+    }
+
+    /** Returns those of the given slots that exist. */
+    static List<Slot> existingOf(ClusterState state, String serviceId, Collection<Integer> numbers) {
+        List<Slot> slots = new ArrayList<>(numbers.size());
+        for (int number : numbers) {
+            Slot slot = of(state, new SlotId(serviceId, number));
+            if (slot.exists()) {
+                slots.add(slot);
+            }
+        }
+        return slots;
+    }
+
+    /** Returns the number of a service's slots that exist, without visiting the steady ones. */
+    public static int count(ClusterState state, String serviceId) {
+        SlotIndex index = state.slotIndex(serviceId);
+        return index.steadyCount() + existingOf(state, serviceId, index.unsteady()).size();
     }
 
     private static Slot of(String serviceId, List<Task> tasks) {

@@ -25,7 +25,7 @@ final class ScenarioLeader {
     private final List<Transaction> history = new ArrayList<>();
     private final List<Transaction> decisions = new ArrayList<>();
     private final TreeMap<TimerKey, Long> timers = new TreeMap<>();
-    private final PlanningRound round;
+    private PlanningRound round;
     private ClusterState state = ClusterState.empty();
     private long now = 1_000;
     private long wallSecondsAtZero = 1_700_000_000L;
@@ -34,13 +34,19 @@ final class ScenarioLeader {
     private Failover failover = new Failover(-1, 0, 0);
 
     ScenarioLeader() {
-        round = new PlanningRound(Planners.inOrder(() -> "t" + ++lastId));
+        round = CheckedPlanners.round(this::nextId, Planners::inOrder);
     }
 
     /** Schedules a failover; plans are counted from this call. */
     void scheduleFailover(Failover scheduled) {
         planCount = 0;
         failover = scheduled;
+        // Such a scenario is repeated for each of its mutations, which takes too long with every plan made twice.
+        round = new PlanningRound(Planners.inOrder(this::nextId));
+    }
+
+    private String nextId() {
+        return "t" + ++lastId;
     }
 
     void commit(List<Mutation> mutations) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.CheckedPlanners;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
@@ -61,7 +62,7 @@ final class SimulatedLeader {
     SimulatedLeader(Simulation simulation, long term, IdSource ids) {
         this.simulation = simulation;
         this.term = term;
-        this.round = new PlanningRound(Planners.inOrder(ids, simulation.maxSlotsPerPlan()));
+        this.round = CheckedPlanners.round(ids, source -> Planners.inOrder(source, simulation.maxSlotsPerPlan()));
         this.pending = simulation.log().state();
         this.clockOffset = simulation.log().clock() - simulation.timeline().now();
     }

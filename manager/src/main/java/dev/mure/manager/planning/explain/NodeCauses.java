@@ -120,7 +120,7 @@ final class NodeCauses {
                 .flatMap(id -> state.node(id).stream())
                 .flatMap(node -> state.tasksOfService(service.getId())
                         .stream()
-                        .filter(task -> task.getNodeId().equals(node.getId()) && FailingNodes.hasFailed(task))
+                        .filter(task -> task.getNodeId().equals(node.getId()) && TaskStates.hasFailed(task))
                         .reduce((older, newer) -> newer)
                         .map(failed -> new Cause.AvoidedNode(node, service, failed))
                         .stream())

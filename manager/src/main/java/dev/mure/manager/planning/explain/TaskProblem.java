@@ -67,7 +67,7 @@ public final class TaskProblem {
         }
         String reason =
                 isLastOfItsSlot(task) && !EffectiveTaskState.hasSucceeded(state, task) ? notRestartedReason(task) : "";
-        return reason.isEmpty() && FailingNodes.hasFailed(task) && isAvoided(task)
+        return reason.isEmpty() && TaskStates.hasFailed(task) && isAvoided(task)
                 ? task.getStatus().getError()
                         + "; its node is avoided for a while: the service fails there repeatedly"
                 : reason;

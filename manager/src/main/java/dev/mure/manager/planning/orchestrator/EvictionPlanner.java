@@ -10,6 +10,7 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.QuietSlots;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TimerKey;
@@ -115,7 +116,8 @@ final class EvictionPlanner implements Planner {
         }
 
         void run() {
-            List<Slot> slots = Slot.existingOf(state, service.getId());
+            QuietSlots quiet = QuietSlots.of(state, service);
+            List<Slot> slots = quiet.others();
             List<Task> misplaced = slots.stream().flatMap(slot -> slot.desiredTasks().stream())
                     .filter(this::isPreparedOnWrongNode).toList();
             for (Task task : misplaced) {
@@ -131,12 +133,12 @@ final class EvictionPlanner implements Planner {
             if (toEvict.isEmpty()) {
                 return;
             }
-            DisruptionBudget budget = new DisruptionBudget(state, service, slots, nowMillis);
+            DisruptionBudget budget = new DisruptionBudget(state, service, slots, quiet.count(), nowMillis);
             int budgetLeft = budget.remaining();
             if (budgetLeft <= 0) {
                 budget.growsAtMillis().ifPresent(at -> plan.wakeAt(TimerKey.service(service.getId()), at));
             }
-            long lanes = DisruptionBudget.lanes(service.getUpdate().getParallelism(), slots.size());
+            long lanes = DisruptionBudget.lanes(service.getUpdate().getParallelism(), slots.size() + quiet.count());
             long freeLanes = lanes - toEvict.stream().filter(slot -> successor(slot).isPresent()).count();
             for (Slot slot : toEvict) {
                 Task old = servingTask(slot).orElseThrow();

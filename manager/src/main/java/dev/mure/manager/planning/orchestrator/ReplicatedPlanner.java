@@ -43,7 +43,8 @@ final class ReplicatedPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         for (Service service : changed.servicesIn(state)) {
-            if (!service.getRemoved() && service.hasReplicated() && !service.hasJob()) {
+            if (!service.getRemoved() && service.hasReplicated() && !service.hasJob()
+                    && Slot.count(state, service.getId()) != service.getReplicated().getReplicas()) {
                 reconcile(state, service, plan);
             }
         }

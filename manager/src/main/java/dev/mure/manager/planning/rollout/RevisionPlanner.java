@@ -7,6 +7,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.judging.TrafficWatches;
@@ -54,7 +55,7 @@ public final class RevisionPlanner implements Planner {
                         .ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
             }
             if (!current.get().getStable() && isIdle(state, service)) {
-                markIfStable(state, service, changedSlots, next, nowMillis, plan);
+                markIfStable(state, service, next, nowMillis, plan);
             }
             Revision updated = next.build();
             if (!updated.equals(current.get())) {
@@ -97,13 +98,15 @@ public final class RevisionPlanner implements Planner {
                 || TrafficWatches.withholdsStability(service, existing)).isEmpty();
     }
 
-    private static void markIfStable(ClusterState state, Service service, List<Slot> changedSlots,
-            Revision.Builder revision,
+    private static void markIfStable(ClusterState state, Service service, Revision.Builder revision,
             long nowMillis, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
-        // Fast path: usually one of the changed slots is not running yet, and there may be thousands of others.
-        if (lastStart(state, current, changedSlots.stream().filter(Slot::exists).toList()).isEmpty()) {
-            return;
+        // Fast path: usually a slot is not running yet, and there may be thousands of others.
+        for (int number : state.slotIndex(service.getId()).unsteady()) {
+            Slot slot = Slot.of(state, new SlotId(service.getId(), number));
+            if (slot.exists() && lastStart(state, current, List.of(slot)).isEmpty()) {
+                return;
+            }
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
         long desiredSlots = service.hasReplicated() ? service.getReplicated().getReplicas() : slots.size();

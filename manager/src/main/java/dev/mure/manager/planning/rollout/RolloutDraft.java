@@ -3,20 +3,42 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
-import java.util.Collection;
+import dev.mure.v1.SlotProgressOrBuilder;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** A mutable working copy of a {@code Rollout}, used while a planner updates it. */
 final class RolloutDraft {
 
     private final Rollout.Builder rollout;
     private final TreeMap<Integer, SlotProgress.Builder> slots = new TreeMap<>();
+    /** The entries of finished slots, sorted by slot. They have all started and settled, and cannot be changed. */
+    private final List<SlotProgress> finished;
 
     RolloutDraft(Rollout existing) {
+        this(existing, new BitSet());
+    }
+
+    /**
+     * Creates the draft for one step.
+     *
+     * @param finishedSlots the slots that {@link ActiveSlots} omits as finished; they count, but are not looked up
+     */
+    RolloutDraft(Rollout existing, BitSet finishedSlots) {
         rollout = existing.toBuilder();
-        existing.getSlotsList().forEach(slot -> slots.put(slot.getSlot(), slot.toBuilder()));
+        finished = new ArrayList<>(existing.getSlotsCount());
+        for (SlotProgress slot : existing.getSlotsList()) {
+            if (finishedSlots.get(slot.getSlot())) {
+                finished.add(slot);
+            } else {
+                slots.put(slot.getSlot(), slot.toBuilder());
+            }
+        }
     }
 
     Rollout.Builder rollout() {
@@ -51,7 +73,12 @@ final class RolloutDraft {
 
     /** Returns the number of slots that have been given a lane so far. */
     int started() {
-        return (int) slots.keySet().stream().filter(this::started).count();
+        return finished.size() + (int) slots.keySet().stream().filter(this::started).count();
+    }
+
+    /** Returns the number of omitted slots that have been given a lane. */
+    int finishedCount() {
+        return finished.size();
     }
 
     /**
@@ -139,11 +166,15 @@ final class RolloutDraft {
 
     /** Returns the state time at which the last slot settled; 0 if none has. */
     long lastSettledMillis() {
-        return slots.values().stream().mapToLong(SlotProgress.Builder::getSettledClockMillis).max().orElse(0);
+        return entries().mapToLong(SlotProgressOrBuilder::getSettledClockMillis).max().orElse(0);
     }
 
     int failureCount() {
-        return (int) slots.values().stream().filter(slot -> !slot.getFailedTaskId().isEmpty()).count();
+        return (int) entries().filter(slot -> !slot.getFailedTaskId().isEmpty()).count();
+    }
+
+    private Stream<SlotProgressOrBuilder> entries() {
+        return Stream.concat(finished.stream(), slots.values().stream());
     }
 
     /**
@@ -158,9 +189,15 @@ final class RolloutDraft {
     }
 
     Rollout build() {
-        Collection<SlotProgress.Builder> ordered = slots.values();
-        rollout.clearSlots();
-        ordered.forEach(rollout::addSlots);
-        return rollout.build();
+        List<SlotProgress> ordered = new ArrayList<>(finished.size() + slots.size());
+        int next = 0;
+        for (SlotProgress.Builder slot : slots.values()) {
+            while (next < finished.size() && finished.get(next).getSlot() < slot.getSlot()) {
+                ordered.add(finished.get(next++));
+            }
+            ordered.add(slot.build());
+        }
+        ordered.addAll(finished.subList(next, finished.size()));
+        return rollout.clearSlots().addAllSlots(ordered).build();
     }
 }

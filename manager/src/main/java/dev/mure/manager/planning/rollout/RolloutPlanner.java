@@ -5,7 +5,6 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
-import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -83,8 +82,8 @@ public final class RolloutPlanner implements Planner {
             plan.put(rolledBack.get());
             return;
         }
-        List<Slot> slots = Slot.existingOf(state, service.getId());
-        List<SlotTransition> transitions = SlotTransition.allOf(state, service, slots);
+        ActiveSlots slots = ActiveSlots.of(state, service, nowMillis);
+        List<SlotTransition> transitions = SlotTransition.allOf(state, service, slots.slots());
         for (SlotTransition transition : transitions) {
             transition.superfluous().forEach(plan::cancel);
         }

@@ -19,13 +19,13 @@ import java.util.stream.Collectors;
 
 /**
  * Performs one step of a rollout, in the phases that {@link #run} lists. {@link SlotSwaps} replaces the tasks of a
- * slot, and {@link Lanes} decides which slots are next.
+ * slot, and {@link Lanes} decides which slots are next. The rules see only the {@link ActiveSlots}.
  */
 final class RolloutRound {
 
     private final ClusterState state;
     private final Service service;
-    private final List<Slot> slots;
+    private final ActiveSlots active;
     private final List<SlotTransition> transitions;
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
@@ -33,26 +33,26 @@ final class RolloutRound {
     private final Plan.Builder plan;
     private final long nowMillis;
 
-    private RolloutRound(ClusterState state, Service service, Rollout rollout, List<Slot> slots,
+    private RolloutRound(ClusterState state, Service service, Rollout rollout, ActiveSlots active,
             List<SlotTransition> transitions, IdSource ids, long nowMillis, Plan.Builder plan) {
         this.state = state;
         this.service = service;
-        this.slots = slots;
+        this.active = active;
         this.transitions = transitions;
-        this.policy = UpdatePolicy.of(service, rollout.getPolicy(), slots.size());
-        this.progress = new RolloutDraft(rollout);
+        this.policy = UpdatePolicy.of(service, rollout.getPolicy(), active.total());
+        this.progress = new RolloutDraft(rollout, active.finished());
         this.swaps = new SlotSwaps(state, service, policy, progress, ids, nowMillis, plan);
         this.plan = plan;
         this.nowMillis = nowMillis;
     }
 
     /** Returns the rollout after one step, and adds the task mutations to the plan. */
-    static Rollout advance(ClusterState state, Service service, Rollout rollout, List<Slot> slots,
+    static Rollout advance(ClusterState state, Service service, Rollout rollout, ActiveSlots active,
             List<SlotTransition> transitions, IdSource ids, long nowMillis, Plan.Builder plan) {
         if (!RolloutStates.isInProgress(rollout) && !RolloutStates.isPaused(rollout)) {
             return LateVerdicts.actOn(state, service, rollout, nowMillis);
         }
-        return new RolloutRound(state, service, rollout, slots, transitions, ids, nowMillis, plan).run();
+        return new RolloutRound(state, service, rollout, active, transitions, ids, nowMillis, plan).run();
     }
 
     /** Any phase up to the stages may pause the rollout, and scaling may let it continue. */
@@ -82,7 +82,7 @@ final class RolloutRound {
 
     /** Brings the recorded progress in line with the slots as they are now. */
     private void trackSlots() {
-        progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
+        progress.retain(active.slots().stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         Set<Integer> updatable = transitions.stream()
                 .filter(transition -> !transition.waitsForRegistry() && transition.volumeRefusal().isEmpty()
                         && swaps.dataWaitReason(transition).isEmpty())
@@ -92,7 +92,7 @@ final class RolloutRound {
         adoptOverlappingSlots();
         if (progress.nextStage(policy).isPresent()) {
             // A scale-up before a stage adds slots that have to be updated.
-            int toUpdate = (int) transitions.stream()
+            int toUpdate = active.queued() + progress.finishedCount() + (int) transitions.stream()
                     .filter(transition -> transition.isDirty() || progress.started(transition.number())).count();
             progress.rollout().setSlotsTotal(Math.max(progress.rollout().getSlotsTotal(), toUpdate));
         }
@@ -126,7 +126,7 @@ final class RolloutRound {
         }
         if (rollback.isEmpty() && isProgressDeadlineRunning()) {
             if (nowMillis >= progress.rollout().getProgressDeadlineClockMillis()) {
-                swaps.lastMovingMillis(transitions).ifPresent(at -> progress.recordProgress(at, policy));
+                swaps.lastMovingMillis().ifPresent(at -> progress.recordProgress(at, policy));
             }
             long deadline = progress.rollout().getProgressDeadlineClockMillis();
             wakeAt(deadline);
@@ -166,8 +166,8 @@ final class RolloutRound {
         shares.requeueLostSlots();
         shares.followScaling();
         shares.enforceStartFirst();
-        swaps.advance(transitions, shares);
-        for (SlotTransition transition : SlotTransition.waitingForNode(state, service, slots)) {
+        swaps.advance(transitions, active.omitted(), shares);
+        for (SlotTransition transition : SlotTransition.waitingForNode(state, service, active.slots())) {
             swaps.cancelIfNotStarted(transition);
         }
     }

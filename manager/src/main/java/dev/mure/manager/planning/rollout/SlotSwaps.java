@@ -89,20 +89,21 @@ final class SlotSwaps {
     }
 
     /** Returns the latest state time at which a move may have delayed one of the slots. */
-    Optional<Long> lastMovingMillis(List<SlotTransition> transitions) {
-        return moves.lastMovingMillis(
-                transitions.stream().flatMap(transition -> transition.slot().desiredTasks().stream()).toList(),
-                nowMillis);
+    Optional<Long> lastMovingMillis() {
+        return moves.lastMovingMillis(SlotTransition.allOf(state, service).stream()
+                .flatMap(transition -> transition.slot().desiredTasks().stream()).toList(), nowMillis);
     }
 
     /**
      * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
      * one.
+     *
+     * @param quietSlots the number of slots that the transitions omit
      */
-    void advance(List<SlotTransition> transitions, ShareStages shares) {
+    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares) {
         boolean advancing = progress.isAdvancing();
         DisruptionBudget budget = new DisruptionBudget(state, service,
-                transitions.stream().map(SlotTransition::slot).toList(), nowMillis);
+                transitions.stream().map(SlotTransition::slot).toList(), quietSlots, nowMillis);
         int stopsLeft = budget.remaining();
         long surgesLeft = policy.lanes() - transitions.stream().filter(SlotTransition::runsAlongside).count();
         for (SlotTransition transition : transitions) {

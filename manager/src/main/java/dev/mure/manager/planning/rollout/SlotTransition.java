@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A slot's progress toward the current revision. The values are computed once, because every step of a rollout needs
- * them for all slots.
+ * A slot's progress toward the current revision. The values are computed once, because many rules of a step need
+ * them.
  */
 final class SlotTransition {
 
@@ -67,11 +67,7 @@ final class SlotTransition {
         return allOf(state, service, Slot.existingOf(state, service.getId()));
     }
 
-    /**
-     * Returns those of the given slots that can be updated.
-     *
-     * @param slots all existing slots of the service
-     */
+    /** Returns those of the given slots that can be updated. */
     static List<SlotTransition> allOf(ClusterState state, Service service, List<Slot> slots) {
         return select(state, service, slots, true);
     }

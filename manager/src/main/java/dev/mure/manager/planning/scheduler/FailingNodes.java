@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.RestartDelay;
-
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
@@ -31,11 +31,13 @@ public final class FailingNodes {
     public static Set<String> of(ClusterState state, String serviceId, long revision, long nowMillis) {
         Map<Integer, List<Task>> failedBySlot = new HashMap<>();
         long loginVersion = RestartDelay.loginVersion(state, serviceId, revision);
-        for (Task task : state.tasksOfService(serviceId)) {
+        List<Task> candidates = state.slotIndex(serviceId).withFailures().stream()
+                .flatMap(slot -> state.tasksOfSlot(serviceId, slot).stream()).toList();
+        for (Task task : candidates) {
             // An image failure under an earlier registry login is no evidence against the node.
             boolean outdated = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE
                     && task.getStatus().getVersion() < loginVersion;
-            if (task.getRevision() == revision && hasFailed(task) && !outdated
+            if (task.getRevision() == revision && TaskStates.hasFailed(task) && !outdated
                     && nowMillis - task.getStatus().getClockMillis() < WINDOW_MILLIS) {
                 failedBySlot.computeIfAbsent(task.getSlot(), key -> new ArrayList<>()).add(task);
             }
@@ -57,13 +59,5 @@ public final class FailingNodes {
             }
         });
         return failing;
-    }
-
-    /** True if the task failed on its own, before or after it started running. */
-    public static boolean hasFailed(Task task) {
-        return switch (task.getStatus().getState()) {
-            case TASK_STATE_FAILED, TASK_STATE_REJECTED -> true;
-            default -> false;
-        };
     }
 }

@@ -143,9 +143,13 @@ public final class Scheduler implements Planner {
     private static boolean affectsCapacity(ClusterState state, Changes changed) {
         return !changed.nodes().isEmpty()
                 || changed.objects().stream().anyMatch(id -> mayBeVolume(state, id))
-                || changed.services().stream().flatMap(id -> state.tasksOfService(id).stream())
-                        .anyMatch(TaskStates::occupiesNode)
+                || changed.services().stream().anyMatch(id -> occupiesNodes(state, id))
                 || changed.tasks().stream().anyMatch(id -> affectsCapacity(state, state.task(id)));
+    }
+
+    private static boolean occupiesNodes(ClusterState state, String serviceId) {
+        return !state.liveTasksByNode(serviceId).isEmpty()
+                || state.tasksOfService(serviceId).stream().anyMatch(TaskStates::occupiesNode);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
+import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
@@ -11,7 +12,6 @@ import dev.mure.v1.UpdateConfig.Order;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -101,30 +101,12 @@ public final class SlotOverlap {
     }
 
     private static Order order(Rollout rollout, int slot) {
-        return progressOf(rollout.getSlotsList(), slot).map(SlotProgress::getOrder)
+        return RolloutStates.progressOf(rollout, slot).map(SlotProgress::getOrder)
                 .filter(order -> order != Order.ORDER_UNSPECIFIED)
                 .orElse(rollout.getPolicy().getOrder());
     }
 
     private static boolean mayStartFirst(Order order) {
         return order == Order.START_FIRST || order == Order.AUTO;
-    }
-
-    /** Uses binary search, because the entries are sorted by slot and may number thousands. */
-    private static Optional<SlotProgress> progressOf(List<SlotProgress> slots, int slot) {
-        int low = 0;
-        int high = slots.size() - 1;
-        while (low <= high) {
-            int middle = (low + high) >>> 1;
-            SlotProgress entry = slots.get(middle);
-            if (entry.getSlot() == slot) {
-                return Optional.of(entry);
-            } else if (entry.getSlot() < slot) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return Optional.empty();
     }
 }

@@ -36,7 +36,7 @@ public final class ClusterState {
     private static final int FORMAT_WITH_LEVEL = 2;
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
-            RequestTable.emptyWithHorizon(0), NoOpTable.EMPTY, ObjectTable.EMPTY, EventTable.EMPTY,
+            TreePMap.empty(), RequestTable.emptyWithHorizon(0), NoOpTable.EMPTY, ObjectTable.EMPTY, EventTable.EMPTY,
             FeatureLevel.CURRENT);
 
     private final long index;
@@ -48,6 +48,7 @@ public final class ClusterState {
     private final RevisionTable revisions;
     private final TreePMap<String, Rollout> rollouts;
     private final TaskTable tasks;
+    private final TreePMap<String, SlotIndex> slots;
     private final RequestTable requests;
     private final NoOpTable noOps;
     private final ObjectTable objects;
@@ -57,9 +58,8 @@ public final class ClusterState {
 
     ClusterState(long index, long clockMillis, Timestamp wallTime, Optional<Cluster> cluster,
             TreePMap<String, Node> nodes, ServiceTable services, RevisionTable revisions,
-            TreePMap<String, Rollout> rollouts, TaskTable tasks, RequestTable requests, NoOpTable noOps,
-            ObjectTable objects,
-            EventTable events, int levelCeiling) {
+            TreePMap<String, Rollout> rollouts, TaskTable tasks, TreePMap<String, SlotIndex> slots,
+            RequestTable requests, NoOpTable noOps, ObjectTable objects, EventTable events, int levelCeiling) {
         this.index = index;
         this.clockMillis = clockMillis;
         this.wallTime = wallTime;
@@ -69,6 +69,7 @@ public final class ClusterState {
         this.revisions = revisions;
         this.rollouts = rollouts;
         this.tasks = tasks;
+        this.slots = slots;
         this.requests = requests;
         this.noOps = noOps;
         this.objects = objects;
@@ -119,7 +120,7 @@ public final class ClusterState {
     /** Returns a copy of this state for a decision that must not use optional features above the given level. */
     public ClusterState withLevelCeiling(int level) {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, noOps, objects, events, level);
+                slots, requests, noOps, objects, events, level);
     }
 
     /**
@@ -128,7 +129,7 @@ public final class ClusterState {
      */
     public ClusterState withClocks(long nowMillis, Timestamp now) {
         return new ClusterState(index, nowMillis, now, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, noOps, objects, events, levelCeiling);
+                slots, requests, noOps, objects, events, levelCeiling);
     }
 
     int levelCeiling() {
@@ -203,6 +204,10 @@ public final class ClusterState {
     /** Returns the tasks of one slot, oldest first. */
     public List<Task> tasksOfSlot(String serviceId, int slot) {
         return tasks.ofSlot(serviceId, slot);
+    }
+
+    public SlotIndex slotIndex(String serviceId) {
+        return slots.getOrDefault(serviceId, SlotIndex.EMPTY);
     }
 
     /**
@@ -464,6 +469,10 @@ public final class ClusterState {
 
     TaskTable taskTable() {
         return tasks;
+    }
+
+    TreePMap<String, SlotIndex> slotTable() {
+        return slots;
     }
 
     RequestTable requestTable() {

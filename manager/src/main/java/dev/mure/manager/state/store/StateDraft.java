@@ -32,6 +32,7 @@ final class StateDraft {
     private RevisionTable revisions;
     private TreePMap<String, Rollout> rollouts;
     private TaskTable tasks;
+    private TreePMap<String, SlotIndex> slots;
     private RequestTable requests;
     private NoOpTable noOps;
     private ObjectTable objects;
@@ -50,6 +51,7 @@ final class StateDraft {
         revisions = base.revisionTable();
         rollouts = base.rolloutTable();
         tasks = base.taskTable();
+        slots = base.slotTable();
         requests = base.requestTable();
         noOps = base.noOpTable();
         objects = base.objectTable();
@@ -69,7 +71,7 @@ final class StateDraft {
     /** Returns the draft's current state. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, noOps, objects, events, levelCeiling);
+                slots, requests, noOps, objects, events, levelCeiling);
     }
 
     /** Returns the changes since the draft was created. */
@@ -147,12 +149,19 @@ final class StateDraft {
     }
 
     void putNode(Node node) {
-        nodes = nodes.plus(node.getId(), node);
-        delta.markNode(node.getId());
+        replaceNodes(nodes.plus(node.getId(), node), node.getId());
     }
 
     void removeNode(String id) {
-        nodes = nodes.minus(id);
+        replaceNodes(nodes.minus(id), id);
+    }
+
+    private void replaceNodes(TreePMap<String, Node> next, String id) {
+        boolean allowedSteadySlots = SlotIndex.allowsSteadySlots(node(id));
+        nodes = next;
+        if (SlotIndex.allowsSteadySlots(node(id)) != allowedSteadySlots) {
+            tasks.onNode(id).stream().filter(TaskStates::isRunning).forEach(this::indexSlotOf);
+        }
         delta.markNode(id);
     }
 
@@ -198,23 +207,38 @@ final class StateDraft {
     /** Adds a task that does not exist yet. */
     void addTask(Task task) {
         tasks = tasks.plus(task, this::demandOf);
+        indexSlotOf(task);
         delta.markTask(task.getId(), task.getServiceId());
     }
 
-    /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions. */
+    /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions and nodes. */
     void addTasks(Collection<Task> all) {
         tasks = TaskTable.of(all, this::demandOf);
+        for (String serviceId : tasks.byService().sets().keySet()) {
+            slots = slots.plus(serviceId, SlotIndex.of(tasks.ofService(serviceId), this::node));
+        }
     }
 
     /** Replaces an existing task with its next version, which has the same id, service, slot and creation version. */
     void replaceTask(Task before, Task after) {
         tasks = tasks.replace(before, after, this::demandOf);
+        if (!SlotIndex.isUnaffected(before, after)) {
+            indexSlotOf(after);
+        }
         delta.markTask(after.getId(), after.getServiceId());
     }
 
     void removeTask(Task task) {
         tasks = tasks.minus(task, this::demandOf);
+        indexSlotOf(task);
         delta.markTaskRemoved(task.getId(), task.getNodeId(), task.getServiceId());
+    }
+
+    private void indexSlotOf(Task task) {
+        String serviceId = task.getServiceId();
+        SlotIndex next = slots.getOrDefault(serviceId, SlotIndex.EMPTY)
+                .with(task.getSlot(), tasks.ofSlot(serviceId, task.getSlot()), this::node);
+        slots = next.isEmpty() ? slots.minus(serviceId) : slots.plus(serviceId, next);
     }
 
     private ResourceDemand demandOf(Task task) {

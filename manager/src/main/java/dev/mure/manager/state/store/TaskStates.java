@@ -24,6 +24,14 @@ public final class TaskStates {
         return isTerminal(task.getStatus().getState());
     }
 
+    /** True if the task failed on its own, before or after it started running. */
+    public static boolean hasFailed(Task task) {
+        return switch (task.getStatus().getState()) {
+            case TASK_STATE_FAILED, TASK_STATE_REJECTED -> true;
+            default -> false;
+        };
+    }
+
     /** True if the task's observed state is RUNNING, whatever its desired state. */
     public static boolean isRunning(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;

@@ -1,0 +1,102 @@
+package dev.mure.manager.planning.rollout;
+
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.QuietSlots;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgress;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The slots that one step of a rollout examines. Two kinds of {@linkplain QuietSlots quiet slots} are only counted:
+ * <ul>
+ * <li><em>finished</em> slots are up to date, and hold no lane;</li>
+ * <li><em>queued</em> slots are outdated, have no recorded progress, and are too far back for this step to start or
+ * prepare them. The slots at both ends of the queue are examined, and stand for the rest.</li>
+ * </ul>
+ *
+ * <p>A rule that counts slots must add the omitted ones. The simulator and every scenario check that the planners
+ * decide the same if no slot is omitted.
+ *
+ * @param slots the slots to examine, sorted by number
+ * @param finished the numbers of the omitted finished slots
+ * @param queued the number of omitted queued slots
+ */
+record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
+
+    /** Omits slots only if the service's rollout is under way, because the start of one examines all slots. */
+    static ActiveSlots of(ClusterState state, Service service, long nowMillis) {
+        Optional<Rollout> underWay = state.rollout(service.getId())
+                .filter(rollout -> rollout.getToRevision() == service.getRevision()
+                        && (RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)));
+        return underWay.isPresent()
+                ? select(state, service, underWay.get(), nowMillis)
+                : new ActiveSlots(Slot.existingOf(state, service.getId()), new BitSet(), 0);
+    }
+
+    private static ActiveSlots select(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+        QuietSlots quiet = QuietSlots.of(state, service);
+        UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), quiet.count() + quiet.others().size());
+        CurrentSpec target = new CurrentSpec(state, service);
+        BitSet finished = new BitSet();
+        BitSet queued = new BitSet();
+        quiet.byRevision().forEach((revision, numbers) -> {
+            Slot sample = Slot.of(state, new SlotId(service.getId(), numbers.nextSetBit(0)));
+            (target.isUpToDate(sample.desiredTasks().getFirst()) ? finished : queued).or(numbers);
+        });
+
+        BitSet examined = new BitSet();
+        long settledBy = nowMillis - policy.delayMillis();
+        for (SlotProgress progress : rollout.getSlotsList()) {
+            int slot = progress.getSlot();
+            if (finished.get(slot) ? !hasFreedItsLane(progress, settledBy) : queued.get(slot)) {
+                examined.set(slot);
+            }
+        }
+        finished.andNot(examined);
+        queued.andNot(examined);
+        examined.or(endsOf(queued, policy.lanes()));
+        queued.andNot(examined);
+
+        List<Slot> slots = new ArrayList<>(quiet.others());
+        examined.stream().forEach(number -> slots.add(Slot.of(state, new SlotId(service.getId(), number))));
+        slots.sort(Comparator.comparingInt(Slot::number));
+        return new ActiveSlots(slots, finished, queued.cardinality());
+    }
+
+    private static boolean hasFreedItsLane(SlotProgress progress, long settledBy) {
+        return progress.getStartedClockMillis() > 0 && progress.getSettledClockMillis() > 0
+                && progress.getSettledClockMillis() <= settledBy;
+    }
+
+    /**
+     * Returns the slots of the queue that a step may choose. It starts at most one per lane and prepares as many
+     * again; a share stage retains the old task of the last one.
+     */
+    private static BitSet endsOf(BitSet queue, int lanes) {
+        BitSet ends = new BitSet();
+        queue.stream().limit(2L * lanes).forEach(ends::set);
+        if (!queue.isEmpty()) {
+            ends.set(queue.length() - 1);
+        }
+        return ends;
+    }
+
+    /** Returns the number of omitted slots. Each has a running task, and can be updated. */
+    int omitted() {
+        return finished.cardinality() + queued;
+    }
+
+    /** Returns the number of the service's slots. */
+    int total() {
+        return slots.size() + omitted();
+    }
+}

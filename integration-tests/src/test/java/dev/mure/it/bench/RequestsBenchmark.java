@@ -7,6 +7,7 @@ import dev.mure.it.cluster.TestImages;
 import dev.mure.it.https.H2load;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.it.traffic.RequestLoad;
+import dev.mure.it.traffic.RequestLoad.SlowRequest;
 import dev.mure.it.traffic.ServiceLifecycle;
 import dev.mure.it.traffic.ServiceLifecycle.Workload;
 import dev.mure.lab.AgentRuntime;
@@ -15,8 +16,13 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Network;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -116,8 +122,9 @@ final class RequestsBenchmark implements Benchmark {
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 3), runtime, network)) {
             TestImages.addTo(cluster);
-            ServiceLifecycle service =
-                    new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS);
+            NavigableMap<Instant, String> steps = new TreeMap<>(Map.of(Instant.MIN, "creation"));
+            ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS,
+                    step -> steps.put(Instant.now(), step));
             service.create();
             long startNanos = System.nanoTime();
             try (RequestLoad load = containers
@@ -136,9 +143,22 @@ final class RequestsBenchmark implements Benchmark {
                 json.addProperty("lost", result.lost());
                 json.addProperty("slowest_ms", result.maxLatencyMillis());
                 json.addProperty("took_s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
+                result.slowest().forEach(request -> BenchMain.progress(describe(request, steps, network)));
                 result.losses().forEach(BenchMain::progress);
             }
         }
         return json;
+    }
+
+    /**
+     * @param steps the names of the steps, by their start
+     */
+    private static String describe(SlowRequest request, NavigableMap<Instant, String> steps, Network network) {
+        String node = NODES.stream().filter(name -> request.address().startsWith(network.host(name).address() + ":"))
+                .findFirst().orElseThrow();
+        Collection<String> during = steps.subMap(steps.floorKey(request.start()), true,
+                request.start().plusMillis(request.millis()), true).values();
+        return "slow request to " + node + " at " + request.start() + ": " + request.millis() + " ms, of which "
+                + request.connectMillis() + " ms to connect, during: " + String.join(", ", during);
     }
 }

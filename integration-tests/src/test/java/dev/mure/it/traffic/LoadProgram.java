@@ -1,5 +1,6 @@
 package dev.mure.it.traffic;
 
+import dev.mure.it.traffic.RequestLoad.SlowRequest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -14,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -24,8 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A program that sends requests until its standard input is closed. It then prints the number of requests, the number
- * that failed, the maximum latency and the longest gap between responses in milliseconds, followed by the details of
- * the first failures. Each address has its own clients.
+ * that failed, the longest gap between responses in milliseconds and the number of slowest requests, followed by a line
+ * for each of the slowest requests and of the first failures. Each address has its own clients.
  */
 final class LoadProgram {
 
@@ -36,10 +38,12 @@ final class LoadProgram {
      */
     private static final int TIMEOUT_MILLIS = 120_000;
     private static final long REQUEST_INTERVAL_NANOS = 10_000_000;
+    private static final int MAX_REPORTED = 10;
 
     private static final AtomicInteger SENT = new AtomicInteger();
     private static final Queue<String> LOST = new ConcurrentLinkedQueue<>();
-    private static final AtomicLong MAX_LATENCY_MILLIS = new AtomicLong();
+    /** The slowest first. */
+    private static final List<SlowRequest> SLOWEST = new ArrayList<>();
     private static final AtomicLong LAST_RESPONSE_NANOS = new AtomicLong(System.nanoTime());
     private static final AtomicLong MAX_GAP_MILLIS = new AtomicLong();
     private static volatile boolean stopped;
@@ -56,8 +60,12 @@ final class LoadProgram {
     }
 
     private interface Client {
-        /** Sends the client's next request, and returns the response if it is not the expected one. */
-        Optional<String> send(int sequence) throws IOException, InterruptedException;
+        /**
+         * Sends the client's next request, and returns the response if it is not the expected one.
+         *
+         * @param onConnected called after the TCP handshake, if the client sees it
+         */
+        Optional<String> send(int sequence, Runnable onConnected) throws IOException, InterruptedException;
     }
 
     /**
@@ -72,9 +80,11 @@ final class LoadProgram {
             for (int i = 0; i < clientsPerAddress; i++) {
                 Client client = switch (type) {
                     case WEB ->
-                            sequence -> exchange(address, "GET /" + (sequence % SLOW_REQUEST_PERIOD == 0 ? "long" : "")
-                                    + " HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200");
-                    case REDIS -> _ -> exchange(address, "PING\r\nQUIT\r\n", "+PONG");
+                            (sequence, onConnected) -> exchange(address,
+                                    "GET /" + (sequence % SLOW_REQUEST_PERIOD == 0 ? "long" : "")
+                                            + " HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n",
+                                    "HTTP/1.1 200", onConnected);
+                    case REDIS -> (_, onConnected) -> exchange(address, "PING\r\nQUIT\r\n", "+PONG", onConnected);
                     case HTTPS -> httpsClient(address, i % 2 == 0 ? Version.HTTP_2 : Version.HTTP_1_1);
                 };
                 clients.add(Thread.ofVirtual().start(() -> run(client, address)));
@@ -85,23 +95,26 @@ final class LoadProgram {
         for (Thread client : clients) {
             client.join();
         }
-        System.out.println(SENT + " " + LOST.size() + " " + MAX_LATENCY_MILLIS + " " + MAX_GAP_MILLIS);
-        LOST.stream().limit(10).forEach(System.out::println);
+        System.out.println(SENT + " " + LOST.size() + " " + MAX_GAP_MILLIS + " " + SLOWEST.size());
+        SLOWEST.forEach(request -> System.out.println(request.format()));
+        LOST.stream().limit(MAX_REPORTED).forEach(System.out::println);
     }
 
     private static void run(Client client, String address) {
         for (int sequence = 1; !stopped; sequence++) {
             int number = SENT.incrementAndGet();
+            Instant start = Instant.now();
             long startNanos = System.nanoTime();
+            AtomicLong connectedNanos = new AtomicLong(startNanos);
             Optional<String> failure;
             try {
-                failure = client.send(sequence);
+                failure = client.send(sequence, () -> connectedNanos.set(System.nanoTime()));
             } catch (IOException | InterruptedException e) {
                 failure = Optional.of(e.toString());
             }
             long now = System.nanoTime();
             long millis = (now - startNanos) / 1_000_000;
-            MAX_LATENCY_MILLIS.accumulateAndGet(millis, Math::max);
+            recordLatency(new SlowRequest(start, address, millis, (connectedNanos.get() - startNanos) / 1_000_000));
             if (failure.isEmpty()) {
                 MAX_GAP_MILLIS.accumulateAndGet((now - LAST_RESPONSE_NANOS.getAndSet(now)) / 1_000_000, Math::max);
             } else {
@@ -112,12 +125,22 @@ final class LoadProgram {
         }
     }
 
-    private static Optional<String> exchange(String address, String request, String expectedPrefix) throws IOException {
+    private static synchronized void recordLatency(SlowRequest request) {
+        SLOWEST.add(request);
+        SLOWEST.sort(Comparator.comparingLong(SlowRequest::millis).reversed());
+        if (SLOWEST.size() > MAX_REPORTED) {
+            SLOWEST.removeLast();
+        }
+    }
+
+    private static Optional<String> exchange(String address, String request, String expectedPrefix,
+            Runnable onConnected) throws IOException {
         int colon = address.lastIndexOf(':');
         try (Socket socket = new Socket()) {
             socket.connect(
                     new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
                     TIMEOUT_MILLIS);
+            onConnected.run();
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
@@ -129,7 +152,7 @@ final class LoadProgram {
         HttpClient client = HttpClient.newBuilder().version(version).build();
         HttpRequest request = HttpRequest.newBuilder(URI.create(url)).POST(BodyPublishers.ofString("order"))
                 .timeout(Duration.ofMillis(TIMEOUT_MILLIS)).build();
-        return _ -> {
+        return (_, _) -> {
             HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
             return response.statusCode() == 200 && response.version() == version
                     ? Optional.empty()

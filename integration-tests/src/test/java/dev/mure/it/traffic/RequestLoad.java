@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,11 +31,35 @@ public final class RequestLoad implements AutoCloseable {
     /**
      * The outcome of the requests.
      *
-     * @param maxLatencyMillis the latency of the slowest request
      * @param maxGapMillis the longest time between two responses
+     * @param slowest the slowest requests, in descending order of latency
      * @param losses the first failed requests, one line each
      */
-    public record Result(int sent, int lost, long maxLatencyMillis, long maxGapMillis, List<String> losses) {}
+    public record Result(int sent, int lost, long maxGapMillis, List<SlowRequest> slowest, List<String> losses) {
+
+        /** Returns the latency of the slowest request. */
+        public long maxLatencyMillis() {
+            return slowest.isEmpty() ? 0 : slowest.getFirst().millis();
+        }
+    }
+
+    /**
+     * The timing of a request.
+     *
+     * @param connectMillis the part of the latency that the TCP handshake took; 0 for HTTPS
+     */
+    public record SlowRequest(Instant start, String address, long millis, long connectMillis) {
+
+        String format() {
+            return start + " " + address + " " + millis + " " + connectMillis;
+        }
+
+        static SlowRequest parse(String line) {
+            String[] fields = line.split(" ");
+            return new SlowRequest(Instant.parse(fields[0]), fields[1], Long.parseLong(fields[2]),
+                    Long.parseLong(fields[3]));
+        }
+    }
 
     /** Starts sending HTTP requests to a port of the given nodes, with {@code clients} clients per node. */
     public static RequestLoad toHttp(int port, Network network, List<String> nodes, int clients) {
@@ -102,9 +127,10 @@ public final class RequestLoad implements AutoCloseable {
             List<String> lines =
                     new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
             String[] numbers = lines.getFirst().split(" ");
+            int firstLoss = 1 + Integer.parseInt(numbers[3]);
             return new Result(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]), Long.parseLong(numbers[2]),
-                    Long.parseLong(numbers[3]),
-                    lines.subList(1, lines.size()));
+                    lines.subList(1, firstLoss).stream().map(SlowRequest::parse).toList(),
+                    lines.subList(firstLoss, lines.size()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

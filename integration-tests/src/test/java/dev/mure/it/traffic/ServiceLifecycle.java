@@ -22,10 +22,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Takes a service that gets traffic through the events of its lifecycle, including manager and agent restarts. */
-public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
+/**
+ * Takes a service that gets traffic through the events of its lifecycle, including manager and agent restarts.
+ *
+ * @param onStep called with the name of each step as it begins
+ */
+public record ServiceLifecycle(ClusterHarness cluster, Workload workload, Consumer<String> onStep) {
 
     private static final String NAME = "web";
     private static final Duration UPDATE_TIMEOUT = Duration.ofMinutes(2);
@@ -52,6 +57,10 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
             this.container = container;
             this.publishedTarget = publishedTarget;
         }
+    }
+
+    public ServiceLifecycle(ClusterHarness cluster, Workload workload) {
+        this(cluster, workload, _ -> {});
     }
 
     /** Returns one of the service's domains. Every node serves all, but a name per node lets clients choose. */
@@ -97,14 +106,20 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
      */
     public void applyChanges() {
         MureCli mure = cluster.cli();
+        onStep.accept("start-first update");
         mure.run("service", "update", "--update-order", "start-first", "--image", workload.secondImage, NAME)
                 .succeeded();
+        onStep.accept("stop-first update");
         mure.run("service", "update", "--update-order", "stop-first", "--image", workload.firstImage, NAME).succeeded();
+        onStep.accept("update with a killed leader");
         updateWhileTheLeaderIsKilled(mure);
+        onStep.accept("scaling");
         mure.run("service", "scale", NAME + "=4").succeeded();
         mure.run("service", "scale", NAME + "=2").succeeded();
+        onStep.accept("drain of a1");
         mure.run("node", "update", "--availability", "drain", "--wait", "a1").succeeded();
         mure.run("node", "update", "--availability", "active", "a1").succeeded();
+        onStep.accept("rollback");
         mure.run("service", "rollback", NAME).succeeded();
     }
 
@@ -125,7 +140,9 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
     public void restartAgents() {
         for (MureProcess agent : cluster.agents()) {
             Session before = session(agent);
+            onStep.accept("stop of " + agent.name());
             agent.terminate();
+            onStep.accept("start of " + agent.name());
             agent.start();
             await(agent.name() + " is back").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> hasReconnected(before, agent));

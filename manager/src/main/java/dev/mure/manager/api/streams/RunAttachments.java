@@ -33,7 +33,7 @@ public final class RunAttachments {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     /** The time for which a task that no node accepts may wait, and an agent may lag behind this manager. */
     private static final Duration PLACEMENT_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     private final AppliedState state;
     private final AgentStreams agents;
@@ -76,7 +76,7 @@ public final class RunAttachments {
     }
 
     /** Waits until the task has a node and has passed the start gate. */
-    private Task awaitStartable(StartRun start) throws StatusException, InterruptedException {
+    Task awaitStartable(StartRun start) throws StatusException, InterruptedException {
         try {
             ClusterState _ = state.awaitIndex(start.getIndex(), PLACEMENT_TIMEOUT);
         } catch (TimeoutException e) {
@@ -84,18 +84,23 @@ public final class RunAttachments {
         }
         Deadline placement = Deadline.after(PLACEMENT_TIMEOUT);
         Deadline gate = Deadline.after(START_TIMEOUT);
-        while (true) {
-            ClusterState current = state.current();
-            Task task = current.service(start.getId()).filter(job -> job.hasOneOff() && !job.getRemoved())
-                    .flatMap(job -> current.tasksOfService(job.getId()).stream().findFirst())
-                    .orElseThrow(() -> cannotStart("its job was removed"));
-            if (EffectiveTaskState.mayBeRunning(current, task)) {
-                return task;
+        // Nodes matter too, because a task on a node that is down or leaving cannot start.
+        try (AppliedState.ChangeSubscription changes = state.subscribe("run",
+                delta -> delta.restored() || delta.services().contains(start.getId()) || !delta.nodes().isEmpty())) {
+            while (true) {
+                ClusterState current = state.current();
+                Task task = current.service(start.getId()).filter(job -> job.hasOneOff() && !job.getRemoved())
+                        .flatMap(job -> current.tasksOfService(job.getId()).stream().findFirst())
+                        .orElseThrow(() -> cannotStart("its job was removed"));
+                if (EffectiveTaskState.mayBeRunning(current, task)) {
+                    return task;
+                }
+                Deadline deadline = EffectiveTaskState.isUnassigned(task) ? placement : gate;
+                if (deadline.isExpired()) {
+                    throw cannotStart(waitReason(current, task));
+                }
+                var _ = changes.next(deadline.remaining());
             }
-            if ((EffectiveTaskState.isUnassigned(task) ? placement : gate).isExpired()) {
-                throw cannotStart(waitReason(current, task));
-            }
-            Thread.sleep(POLL_INTERVAL);
         }
     }
 
@@ -124,7 +129,7 @@ public final class RunAttachments {
                     throw e;
                 }
             }
-            Thread.sleep(POLL_INTERVAL);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 

@@ -3,16 +3,28 @@ package dev.mure.cli.command.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.cli.process.Screen;
+import dev.mure.cli.process.TimeSource;
 import dev.mure.node.CommandResult;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class NodeServicesTest {
 
@@ -63,6 +75,21 @@ class NodeServicesTest {
         assertThat(root.resolve("run/mure-first")).doesNotExist();
         assertThat(root.resolve("etc/mure/agent.env")).hasContent("MURE_AGENT_ARGS=--runtime docker");
         assertThat(host().areConfigured()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "0", "-1", "65536", "99999999999", "07372", "https", "7372 --init"})
+    void initRejectsABadHttpPortBeforeItChangesAnything(String port) {
+        SwarmInit init = new SwarmInit(host());
+        Flags flags = new Flags(new CommandLine(init.spec()).parseArgs("--http-port=" + port));
+        CliEnvironment environment = new CliEnvironment(InputStream.nullInputStream(), System.out, System.err,
+                Map.of("HOME", root.toString()), TimeSource.SYSTEM, () -> "", Screen.NONE, InterruptHooks.NONE);
+
+        assertThatThrownBy(() -> init.run(new Invocation(flags, List.of(), null, environment)))
+                .isInstanceOf(CliUsageException.class)
+                .hasMessage("invalid value \"" + port + "\" for --http-port: expected a port from 1 to 65535");
+        assertThat(calls).isEmpty();
+        assertThat(root.resolve("etc")).isEmptyDirectory();
     }
 
     @Test

@@ -1,12 +1,8 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.Info;
 import com.github.dockerjava.api.model.Version;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
@@ -37,29 +33,19 @@ import dev.mure.agent.runtime.docker.images.PulledImages;
 import dev.mure.agent.runtime.docker.images.RegistryAccess;
 import dev.mure.agent.runtime.docker.images.SharedPulls;
 import dev.mure.agent.runtime.images.ImageLoader;
-import dev.mure.node.LocalSubnets;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.PortConfig;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -76,15 +62,6 @@ public final class DockerRuntime implements ContainerRuntime {
 
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(60);
-    /** Added to the grace period, to allow for the kill and the engine's own work. */
-    private static final Duration STOP_TIMEOUT_MARGIN = Duration.ofSeconds(30);
-    /** Bounds how long a restart goes unnoticed if its event is lost. */
-    private static final Duration RESTART_POLL_INTERVAL = Duration.ofMinutes(5);
-    /**
-     * A container that was signalled within this time before its exit is assumed to have been terminated by the signal.
-     */
-    private static final Duration SIGNAL_WINDOW = Duration.ofMinutes(1);
-    private static final int NOT_MODIFIED = 304;
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
 
@@ -93,19 +70,16 @@ public final class DockerRuntime implements ContainerRuntime {
     private final DockerLogins logins;
     private final PulledImages pulled;
     private final ImageDigests digests;
-    private final ImageInspector inspector;
+    private final ImageInspector imageInspector;
     private final EngineContainers containers;
     private final ContainerEvents events;
+    private final ContainerInspector containerInspector;
+    private final ContainerExitWatcher exits;
     private final HealthWatcher health;
     private final DockerVolumeHost volumes;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
-    private final PortReadinessProbe readinessProbe;
     private final AtomicBoolean swarmWarningLogged = new AtomicBoolean();
-    /**
-     * Ids of the containers that this agent stopped. Their exit is reported without the delay of determining its cause.
-     */
-    private final Set<String> stoppedByAgent = ConcurrentHashMap.newKeySet();
 
     /** Creates a runtime without registry credentials and without support for secrets and configs. */
     DockerRuntime(String address) {
@@ -148,15 +122,16 @@ public final class DockerRuntime implements ContainerRuntime {
         this.files = files;
         this.pulled = pulled;
         this.engine = new EngineConnection(address);
-        this.readinessProbe = PortReadinessProbe.of(engine);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
-        this.inspector = new ImageInspector(engine, digests, pulled);
+        this.imageInspector = new ImageInspector(engine, digests, pulled);
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, pullTimeouts);
         this.volumes = new DockerVolumeHost(engine, address);
         this.events = new ContainerEvents(engine);
+        this.containerInspector = new ContainerInspector(engine, containers, sharesFileSystem());
+        this.exits = new ContainerExitWatcher(engine, events, containerInspector);
         this.health = new HealthWatcher(engine, events,
-                container -> inspect(container).orElseThrow(() -> noSuchContainer(container)));
+                container -> containerInspector.inspect(container).orElseThrow(() -> noSuchContainer(container)));
     }
 
     @Override
@@ -238,7 +213,7 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public List<ExistingContainer> listContainers(NodeScope scope)
             throws ContainerRuntimeException, InterruptedException {
-        List<ExistingContainer> existing = list(ContainerLabels.forNode(scope));
+        List<ExistingContainer> existing = containerInspector.list(ContainerLabels.forNode(scope));
         files.sweep(existing);
         return existing;
     }
@@ -263,7 +238,7 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public Optional<ExistingContainer> find(NodeScope scope, String taskId)
             throws ContainerRuntimeException, InterruptedException {
-        return list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
+        return containerInspector.list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
     }
 
     /** Checks the process's cgroup, whose name contains the container's id with every cgroup driver. */
@@ -302,13 +277,13 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return inspector.describe(RegistryAccess.of(ImageName.parse(image), login, logins), timeout);
+        return imageInspector.describe(RegistryAccess.of(ImageName.parse(image), login, logins), timeout);
     }
 
     @Override
     public Optional<ImageDetails> describeImageOf(ContainerRef container, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return inspector.describeImageOf(container.id(), timeout);
+        return imageInspector.describeImageOf(container.id(), timeout);
     }
 
     @Override
@@ -316,7 +291,7 @@ public final class DockerRuntime implements ContainerRuntime {
             throws ContainerRuntimeException, InterruptedException {
         files.write(container.taskId(), local);
         containers.start(container, attachments);
-        return inspect(container).map(current -> current.toExistingContainer(container))
+        return containerInspector.inspect(container).map(current -> current.toExistingContainer(container))
                 .orElseGet(() -> new ExistingContainer(container, new ContainerState.Absent()));
     }
 
@@ -341,40 +316,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
     @Override
     public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        try {
-            JsonObject result =
-                    engine.stream("wait " + container.id(), Method.POST, "/containers/" + container.id() + "/wait",
-                            response -> JsonParser
-                                    .parseReader(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8))
-                                    .getAsJsonObject());
-            String cause = result.get("Error") instanceof JsonObject error && error.has("Message")
-                    ? error.get("Message").getAsString()
-                    : "";
-            ContainerState exited = new ContainerState.Exited(result.get("StatusCode").getAsInt(), cause);
-            return stoppedByAgent.contains(container.id()) ? exited : determineExitCause(container, exited);
-        } catch (EngineApiException e) {
-            if (e.status() == NOT_FOUND) {
-                return new ContainerState.Absent();
-            }
-            throw EngineErrors.infrastructure(e);
-        }
-    }
-
-    /**
-     * Determines the real cause of an exit: out of memory, {@code docker stop} or {@code docker restart}, or a shutdown
-     * of the engine, which still serves existing connections while it stops its containers.
-     */
-    private ContainerState determineExitCause(ContainerRef container, ContainerState exited)
-            throws ContainerRuntimeException, InterruptedException {
-        engine.requireReachable();
-        Instant current = Instant.now();
-        ContainerState result = inspect(container).map(ContainerInspection::state)
-                .filter(state -> !(state instanceof ContainerState.Running))
-                .orElse(exited);
-        return result instanceof ContainerState.Exited
-                && events.wasSignalled(container.id(), current.minus(SIGNAL_WINDOW), current)
-                        ? new ContainerState.Lost("its container was stopped outside Mure")
-                        : result;
+        return exits.await(container);
     }
 
     @Override
@@ -385,48 +327,24 @@ public final class DockerRuntime implements ContainerRuntime {
 
     @Override
     public boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
-            while (true) {
-                Optional<ContainerInspection> current = inspectRaw(container);
-                if (current.isEmpty() || current.get().isRunning()) {
-                    return current.isPresent();
-                }
-                subscription.await(RESTART_POLL_INTERVAL);
-            }
-        }
+        return exits.awaitRestart(container);
     }
 
-    /** Empty for a container on the host network, where other processes listen too. */
     @Override
     public Optional<OpenConnections> openConnections(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
-        return address.startsWith("unix:")
-                ? inspectRaw(container).filter(found -> !found.usesHostNetwork())
-                        .map(ContainerInspection::state)
-                        .filter(ContainerState.Running.class::isInstance)
-                        .map(running -> ((ContainerState.Running) running).pid())
-                        .map(pid -> new OpenConnections(Path.of("/proc", Long.toString(pid), "net"), _ -> true))
-                : Optional.empty();
+        return containerInspector.openConnections(container);
     }
 
     @Override
     public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        int seconds = ContainerCreateRequest.ceilSeconds(grace);
-        stoppedByAgent.add(container.id());
-        try {
-            engine.run("stop " + container.id(), Duration.ofSeconds(seconds).plus(STOP_TIMEOUT_MARGIN),
-                    docker -> docker.stopContainerCmd(container.id()).withTimeout(seconds).exec());
-        } catch (EngineApiException e) {
-            if (e.status() != NOT_MODIFIED && e.status() != NOT_FOUND) {
-                throw EngineErrors.infrastructure(e);
-            }
-        }
+        exits.stop(container, grace);
     }
 
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         containers.remove(container.id());
-        stoppedByAgent.remove(container.id());
+        exits.onRemoved(container);
         volumes.onRemoved(container.id());
         files.delete(container.taskId());
     }
@@ -453,32 +371,10 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    /**
-     * An engine may run in a virtual machine although its socket is local; the address may then belong to another host
-     * in the LAN.
-     */
-    private static boolean isOnThisHost(InetAddress address) {
-        return !(address instanceof Inet4Address) || LocalSubnets.of(address).isPresent();
-    }
-
-    /** Empty for an engine on another host, whose container addresses are meaningless here. */
     @Override
     public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
             throws ContainerRuntimeException, InterruptedException {
-        if (!address.startsWith("unix:")) {
-            return Optional.empty();
-        }
-        Optional<ContainerInspection> found = inspectRaw(container);
-        try {
-            return containers.isEngineRootless()
-                    ? found.flatMap(current -> current.loopbackEndpoint(protocol, port))
-                    : found.flatMap(ContainerInspection::address)
-                            .map(InetAddress::ofLiteral)
-                            .filter(DockerRuntime::isOnThisHost)
-                            .map(local -> new InetSocketAddress(local, port));
-        } catch (EngineApiException e) {
-            throw EngineErrors.infrastructure(e);
-        }
+        return containerInspector.endpoint(container, protocol, port);
     }
 
     @Override
@@ -486,56 +382,6 @@ public final class DockerRuntime implements ContainerRuntime {
         events.close();
         engine.close();
         files.close();
-    }
-
-    private List<ExistingContainer> list(Map<String, String> labels)
-            throws ContainerRuntimeException, InterruptedException {
-        try {
-            List<Container> found = engine.call("list containers", QUERY_TIMEOUT,
-                    docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
-            List<ExistingContainer> existing = new ArrayList<>();
-            for (Container container : found) {
-                String taskId = container.getLabels().getOrDefault(ContainerLabels.TASK, "");
-                ContainerRef ref = new ContainerRef(taskId, container.getId());
-                inspect(ref).ifPresent(current -> existing.add(current.toExistingContainer(ref)));
-            }
-            return existing;
-        } catch (EngineApiException e) {
-            throw EngineErrors.infrastructure(e);
-        }
-    }
-
-    /** Inspects a container; empty if it is gone. */
-    private Optional<ContainerInspection> inspect(ContainerRef container)
-            throws ContainerRuntimeException, InterruptedException {
-        Optional<ContainerInspection> found = inspectRaw(container);
-        return found.isPresent() && exitedWithEngine(found.get())
-                ? found.map(ContainerInspection::asLostWithEngine)
-                : found;
-    }
-
-    /** Inspects a container without checking whether it exited with the engine. */
-    private Optional<ContainerInspection> inspectRaw(ContainerRef container)
-            throws ContainerRuntimeException, InterruptedException {
-        try {
-            InspectContainerResponse found = engine.call("inspect " + container.id(), QUERY_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.id()).exec());
-            boolean localEngine = address.startsWith("unix:");
-            return Optional.of(
-                    ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
-                            localEngine && containers.isEngineRootless()));
-        } catch (EngineApiException e) {
-            if (e.status() == NOT_FOUND) {
-                return Optional.empty();
-            }
-            throw EngineErrors.infrastructure(e);
-        }
-    }
-
-    private boolean exitedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
-        return found.finishedAt().isPresent() && EngineInstance.of(engine, QUERY_TIMEOUT)
-                .filter(instance -> instance.startedAfter(found.finishedAt().get(), Instant.now()))
-                .isPresent();
     }
 
     private static ContainerRuntimeException noSuchContainer(ContainerRef container) {

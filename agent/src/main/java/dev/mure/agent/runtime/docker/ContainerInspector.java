@@ -1,0 +1,135 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Container;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.OpenConnections;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.node.LocalSubnets;
+import dev.mure.v1.PortConfig;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Reads the state and the addresses of containers from the engine. */
+final class ContainerInspector {
+
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+    private static final int NOT_FOUND = 404;
+
+    private final EngineConnection engine;
+    private final EngineContainers containers;
+    private final PortReadinessProbe readinessProbe;
+    private final boolean localEngine;
+
+    /**
+     * @param localEngine true if the engine is reached at a Unix socket
+     */
+    ContainerInspector(EngineConnection engine, EngineContainers containers, boolean localEngine) {
+        this.engine = engine;
+        this.containers = containers;
+        this.readinessProbe = PortReadinessProbe.of(engine);
+        this.localEngine = localEngine;
+    }
+
+    /** Returns the containers that have all the labels. */
+    List<ExistingContainer> list(Map<String, String> labels)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            List<Container> found = engine.call("list containers", QUERY_TIMEOUT,
+                    docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
+            List<ExistingContainer> existing = new ArrayList<>();
+            for (Container container : found) {
+                String taskId = container.getLabels().getOrDefault(ContainerLabels.TASK, "");
+                ContainerRef ref = new ContainerRef(taskId, container.getId());
+                inspect(ref).ifPresent(current -> existing.add(current.toExistingContainer(ref)));
+            }
+            return existing;
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
+    /** Inspects a container; empty if it is gone. */
+    Optional<ContainerInspection> inspect(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        Optional<ContainerInspection> found = inspectRaw(container);
+        return found.isPresent() && exitedWithEngine(found.get())
+                ? found.map(ContainerInspection::asLostWithEngine)
+                : found;
+    }
+
+    /** Inspects a container without checking whether it exited with the engine. */
+    Optional<ContainerInspection> inspectRaw(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            InspectContainerResponse found = engine.call("inspect " + container.id(), QUERY_TIMEOUT,
+                    docker -> docker.inspectContainerCmd(container.id()).exec());
+            return Optional.of(
+                    ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
+                            localEngine && containers.isEngineRootless()));
+        } catch (EngineApiException e) {
+            if (e.status() == NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
+    private boolean exitedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
+        return found.finishedAt().isPresent() && EngineInstance.of(engine, QUERY_TIMEOUT)
+                .filter(instance -> instance.startedAfter(found.finishedAt().get(), Instant.now()))
+                .isPresent();
+    }
+
+    /** Empty for a container on the host network, where other processes listen too. */
+    Optional<OpenConnections> openConnections(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        return localEngine
+                ? inspectRaw(container).filter(found -> !found.usesHostNetwork())
+                        .map(ContainerInspection::state)
+                        .filter(ContainerState.Running.class::isInstance)
+                        .map(running -> ((ContainerState.Running) running).pid())
+                        .map(pid -> new OpenConnections(Path.of("/proc", Long.toString(pid), "net"), _ -> true))
+                : Optional.empty();
+    }
+
+    /**
+     * An engine may run in a virtual machine although its socket is local; the address may then belong to another host
+     * in the LAN.
+     */
+    private static boolean isOnThisHost(InetAddress address) {
+        return !(address instanceof Inet4Address) || LocalSubnets.of(address).isPresent();
+    }
+
+    /** Empty for an engine on another host, whose container addresses are meaningless here. */
+    Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
+            throws ContainerRuntimeException, InterruptedException {
+        if (!localEngine) {
+            return Optional.empty();
+        }
+        Optional<ContainerInspection> found = inspectRaw(container);
+        try {
+            return containers.isEngineRootless()
+                    ? found.flatMap(current -> current.loopbackEndpoint(protocol, port))
+                    : found.flatMap(ContainerInspection::address)
+                            .map(InetAddress::ofLiteral)
+                            .filter(ContainerInspector::isOnThisHost)
+                            .map(local -> new InetSocketAddress(local, port));
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+}

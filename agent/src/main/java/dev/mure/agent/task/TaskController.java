@@ -13,11 +13,8 @@ import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
-import dev.mure.agent.task.probe.PortProber;
-import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
-import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
@@ -50,8 +47,6 @@ final class TaskController {
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
     private final TaskStatusReporter reporter;
-    private final TaskProber prober;
-    private final PortProber portProber;
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
     private final Semaphore events = new Semaphore(0);
@@ -62,15 +57,9 @@ final class TaskController {
     // Guarded by this.
     private Assignment assignment = Assignment.getDefaultInstance();
     private TaskState observed = TaskState.TASK_STATE_NEW;
-    private ContainerState container;
-    /** The container as the runtime last returned it; its state may be stale. */
-    private Optional<ExistingContainer> existing;
-    /** True if the container was missing when it was to be started. Reset by the next start attempt. */
-    private boolean neverRan;
-    private Optional<TaskFailure> permanentFailure = Optional.empty();
+    private final TrackedContainer container;
+    private final TaskProbes probes;
     private Optional<ContainerWatcher> watcher = Optional.empty();
-    private PortProber.Result ports = PortProber.Result.NONE;
-    private String probeWarning = "";
     private Action currentAction = Action.WAIT;
     /** The reason why the last request to the image's registry failed; empty if it succeeded. */
     private String registryError = "";
@@ -106,11 +95,9 @@ final class TaskController {
         this.settings = settings;
         this.mayStartAfter = mayStartAfter;
         reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor, settings.outputTimeout());
-        prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), events::release);
-        portProber = new PortProber(runtime, events::release);
-        this.container = container;
-        existing = found;
-        present = !(container instanceof ContainerState.Absent);
+        probes = new TaskProbes(scope, runtime, settings, events::release);
+        this.container = new TrackedContainer(container, found);
+        present = !this.container.isAbsent();
         supervisor = Thread.ofVirtual().name("task-" + taskId)
                 .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
                         reporter, settings, onEnd, failedLogs), log::error));
@@ -204,7 +191,7 @@ final class TaskController {
      * nothing can be lost. Does not block.
      */
     synchronized void markDeletedIfAbsent() {
-        deleted |= container instanceof ContainerState.Absent && currentAction == Action.WAIT;
+        deleted |= container.isAbsent() && currentAction == Action.WAIT;
         wake();
     }
 
@@ -222,8 +209,7 @@ final class TaskController {
     /** Stops the supervision and leaves the container as it is. Does not block. */
     synchronized void close() {
         closed = true;
-        prober.stop();
-        portProber.stop();
+        probes.stop();
         watcher.ifPresent(ContainerWatcher::close);
         supervisor.interrupt();
     }
@@ -276,32 +262,29 @@ final class TaskController {
             throw new InterruptedException();
         }
         watchIfRunning();
-        probeWhileRunning();
-        PortProber.Result previousPorts = ports;
-        String previousWarning = probeWarning;
-        if (container instanceof ContainerState.Running) {
-            ports = portProber.result();
-            // Until its first probe passes, a restarted agent keeps what the previous one reported.
-            probeWarning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
-        }
+        boolean probesChanged = probes.update(container, assignment, observed);
         TaskAction step = TaskStateMachine.next(snapshot());
         Optional<TaskAction.Report> report = step.report();
-        if (report.isEmpty() && !(ports.equals(previousPorts) && probeWarning.equals(previousWarning))) {
-            report = TaskStateMachine.probesChanged(snapshot(), ports.closed());
+        if (report.isEmpty() && probesChanged) {
+            report = TaskStateMachine.probesChanged(snapshot(), probes.ports().closed());
         }
         if (report.isPresent()) {
-            reporter.report(report.get(), container, existing, ports, probeWarning, hasVolume(),
-                    assignment.getTimedOut());
+            report(report.get());
             observed = report.get().state();
         }
-        terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
-        if (terminated || permanentFailure.isPresent()) {
-            client.onTerminated(container, permanentFailure);
+        terminated = TaskStateOrder.isTerminal(observed) && !container.mayBeRunning();
+        if (terminated || container.permanentFailure().isPresent()) {
+            client.onTerminated(container.state(), container.permanentFailure());
         }
-        present = !(container instanceof ContainerState.Absent);
+        present = !container.isAbsent();
         done = deleted && !present;
         watchIfExited();
         return step.action();
+    }
+
+    private void report(TaskAction.Report report) {
+        reporter.report(report, container.state(), container.existing(), probes.ports(), probes.warning(), hasVolume(),
+                assignment.getTimedOut());
     }
 
     private boolean hasVolume() {
@@ -310,45 +293,19 @@ final class TaskController {
     }
 
     private TaskSnapshot snapshot() {
+        ContainerHealth health = probes.health(container, assignment);
         if (deleted) {
             TaskState known = TaskStateOrder.max(observed, TaskState.TASK_STATE_SHUTDOWN);
-            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false,
-                    permanentFailure);
+            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container.state(), container.neverRan(), health,
+                    false,
+                    container.permanentFailure());
         }
         TaskState desired = assignment.getDesired().getState();
-        if (assignment.getOneOff() && client.isOver(observed, container, permanentFailure)) {
+        if (assignment.getOneOff() && client.isOver(observed, container.state(), container.permanentFailure())) {
             desired = TaskStateOrder.max(desired, TaskState.TASK_STATE_SHUTDOWN);
         }
-        return new TaskSnapshot(desired, observed, container, neverRan, health(),
-                mayStartAfter.test(predecessor), permanentFailure);
-    }
-
-    /** A task is starting until its awaited ports accept connections, whatever its health check allows. */
-    private ContainerHealth health() {
-        ContainerHealth checked = assignment.getSpec().getContainer().getHealth().hasProbe()
-                ? prober.health()
-                : existing.map(ExistingContainer::health).map(this::namingInheritedCheck)
-                        .orElseGet(ContainerHealth.None::new);
-        return checked instanceof ContainerHealth.Unhealthy
-                || ports.open().containsAll(assignment.getAwaitedPortsList())
-                        ? checked
-                        : new ContainerHealth.Starting();
-    }
-
-    /** The image's check may not fit a task's own command, and nothing in the spec shows that there is a check. */
-    private ContainerHealth namingInheritedCheck(ContainerHealth health) {
-        ContainerSpec spec = assignment.getSpec().getContainer();
-        boolean hasOwnCommand = spec.getCommandCount() > 0 || spec.getArgsCount() > 0;
-        if (health instanceof ContainerHealth.Unhealthy(String output) && hasOwnCommand
-                && spec.getHealth().getTestCount() == 0) {
-            return new ContainerHealth.Unhealthy("the image's HEALTHCHECK failed (--no-healthcheck turns it off)"
-                    + (output.isEmpty() ? "" : ": " + output));
-        }
-        return health;
-    }
-
-    private static boolean mayBeRunning(ContainerState container) {
-        return container instanceof ContainerState.Running || container instanceof ContainerState.Unknown;
+        return new TaskSnapshot(desired, observed, container.state(), container.neverRan(), health,
+                mayStartAfter.test(predecessor), container.permanentFailure());
     }
 
     /**
@@ -361,10 +318,9 @@ final class TaskController {
         }
         currentAction = action;
         if (action == Action.PREPARE || action == Action.START) {
-            container = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.
+            container.onCallStarted(action);
             present = true;
         }
-        neverRan &= action != Action.START;
     }
 
     /**
@@ -379,9 +335,7 @@ final class TaskController {
             client.onCannotStart(reason);
         }
         if (changed && observed == TaskState.TASK_STATE_PREPARING) {
-            reporter.report(
-                    new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
-                    container, existing, ports, probeWarning, hasVolume(), assignment.getTimedOut());
+            report(new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()));
         }
     }
 
@@ -393,8 +347,7 @@ final class TaskController {
 
     /** Records the container that the runtime returned for the task. */
     synchronized void updateContainer(Optional<ExistingContainer> latest) {
-        container = latest.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
-        existing = latest;
+        container.update(latest);
         if (latest.isEmpty()) {
             watcher.ifPresent(ContainerWatcher::close);
             watcher = Optional.empty();
@@ -403,7 +356,7 @@ final class TaskController {
 
     /** Marks the container's state as unknown after a lost event, so that the runtime is queried again. */
     synchronized void invalidateContainerState() {
-        container = new ContainerState.Unknown();
+        container.setState(new ContainerState.Unknown());
     }
 
     /**
@@ -412,37 +365,7 @@ final class TaskController {
      * @param retriesExhausted true if the engine has not recovered in time
      */
     synchronized void onFailure(Action action, ContainerRuntimeException failure, boolean retriesExhausted) {
-        if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
-            container = new ContainerState.Absent();
-            existing = Optional.empty();
-            neverRan |= action == Action.START;
-            return;
-        }
-        boolean retryable = failure.kind() == ContainerRuntimeException.Kind.UNREACHABLE
-                || failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK;
-        switch (action) {
-            case PREPARE, START -> {
-                if (!retryable) {
-                    container =
-                            action == Action.PREPARE ? new ContainerState.Absent() : new ContainerState.Created();
-                }
-                if (!retryable || retriesExhausted) {
-                    permanentFailure = Optional.of(TaskFailure.of(failure));
-                }
-            }
-            case LOOK -> {
-                Optional<ExistingContainer> alive = retryable ? reportedContainer() : Optional.empty();
-                if (alive.isPresent()) {
-                    container = alive.get().state();
-                    existing = alive;
-                } else if (retriesExhausted) {
-                    permanentFailure = Optional.of(TaskFailure.of(failure));
-                }
-            }
-            case STOP, REMOVE, WAIT -> {
-                // Stopping and removing are retried indefinitely.
-            }
-        }
+        container.onFailure(action, failure, retriesExhausted, this::reportedContainer);
     }
 
     /**
@@ -468,27 +391,24 @@ final class TaskController {
 
     /** Returns true if the container was last known to be running. */
     synchronized boolean isRunning() {
-        return container instanceof ContainerState.Running;
+        return container.isRunning();
     }
 
     /** Returns the task's container, which must exist. */
     synchronized ContainerRef container() {
-        return existing.map(ExistingContainer::container)
+        return container.existing().map(ExistingContainer::container)
                 .orElseThrow(() -> new IllegalStateException("task " + taskId + " has no container"));
     }
 
     /** Returns the task's container if it is running and its service publishes the target port for the protocol. */
     synchronized Optional<ContainerRef> servingContainer(PortConfig.Protocol protocol, int port) {
-        return existing.filter(_ -> container instanceof ContainerState.Running
-                && assignment.getEndpointPortsList().stream()
-                        .anyMatch(known -> known.getTargetPort() == port
-                                && isUdp(known.getProtocol()) == isUdp(protocol)))
-                .map(ExistingContainer::container);
+        return container.running().filter(_ -> assignment.getEndpointPortsList().stream()
+                .anyMatch(known -> known.getTargetPort() == port && isUdp(known.getProtocol()) == isUdp(protocol)));
     }
 
     /** Returns the task's container if it is running. */
     synchronized Optional<ContainerRef> runningContainer() {
-        return existing.filter(_ -> container instanceof ContainerState.Running).map(ExistingContainer::container);
+        return container.running();
     }
 
     static boolean isUdp(PortConfig.Protocol protocol) {
@@ -498,22 +418,13 @@ final class TaskController {
     // --- Container watching
 
     private void watchIfRunning() {
-        if (container instanceof ContainerState.Running(long pid) && watcher.isEmpty() && existing.isPresent()) {
+        Optional<ExistingContainer> existing = container.existing();
+        if (container.state() instanceof ContainerState.Running(long pid) && watcher.isEmpty()
+                && existing.isPresent()) {
             watcher = Optional.of(
                     ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime,
                             settings,
                             new WatcherListener()));
-        }
-    }
-
-    private void probeWhileRunning() {
-        if (container instanceof ContainerState.Running && existing.isPresent()) {
-            prober.start(existing.get().container(), assignment.getSpec().getContainer().getHealth(),
-                    observed == TaskState.TASK_STATE_RUNNING);
-            portProber.watch(existing.get().container(), assignment.getDomainPortsList(), assignment.getContainer());
-        } else if (!mayBeRunning(container)) {
-            prober.stop();
-            portProber.stop();
         }
     }
 
@@ -522,8 +433,8 @@ final class TaskController {
      * container.
      */
     private void watchIfExited() {
-        boolean hasRun = container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
-        if (terminated && hasRun && watcher.isEmpty() && existing.isPresent()) {
+        Optional<ExistingContainer> existing = container.existing();
+        if (terminated && container.hasRun() && watcher.isEmpty() && existing.isPresent()) {
             watcher = Optional.of(
                     ContainerWatcher.ofExited(existing.get().container(), runtime, settings, new WatcherListener()));
         }
@@ -534,7 +445,7 @@ final class TaskController {
         @Override
         public void onExit(ContainerState finalState) {
             synchronized (TaskController.this) {
-                container = finalState;
+                container.setState(finalState);
                 watcher = Optional.empty();
             }
             wake();
@@ -543,9 +454,7 @@ final class TaskController {
         @Override
         public void onHealthChange(ContainerHealth latest) {
             synchronized (TaskController.this) {
-                if (container instanceof ContainerState.Running) {
-                    existing = existing.map(present -> present.withHealth(latest));
-                }
+                container.setHealth(latest);
             }
             wake();
         }
@@ -554,7 +463,7 @@ final class TaskController {
         public void onRestart() {
             synchronized (TaskController.this) {
                 log.warn("Task {} has terminated, but its container was restarted externally; stopping it", taskId);
-                container = new ContainerState.Unknown();
+                container.setState(new ContainerState.Unknown());
                 watcher = Optional.empty();
             }
             wake();

@@ -1,0 +1,89 @@
+package dev.mure.agent.task;
+
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.task.probe.PortProber;
+import dev.mure.agent.task.probe.TaskProber;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.TaskState;
+import java.util.Optional;
+
+/**
+ * Runs a task's health probe and port probes while its container runs, and derives the task's health. Guarded by the
+ * lock of its {@link TaskController}.
+ */
+final class TaskProbes {
+
+    private final TaskProber prober;
+    private final PortProber portProber;
+    private PortProber.Result ports = PortProber.Result.NONE;
+    private String warning = "";
+
+    /**
+     * @param onChange called when a probe has a new result; must not block
+     */
+    TaskProbes(NodeScope scope, ContainerRuntime runtime, SupervisionSettings settings, Runnable onChange) {
+        prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), onChange);
+        portProber = new PortProber(runtime, onChange);
+    }
+
+    /** Starts or stops the probes and takes their results. Returns true if the ports or the warning have changed. */
+    boolean update(TrackedContainer container, Assignment assignment, TaskState observed) {
+        Optional<ContainerRef> running = container.running();
+        if (running.isPresent()) {
+            prober.start(running.get(), assignment.getSpec().getContainer().getHealth(),
+                    observed == TaskState.TASK_STATE_RUNNING);
+            portProber.watch(running.get(), assignment.getDomainPortsList(), assignment.getContainer());
+        } else if (!container.mayBeRunning()) {
+            stop();
+        }
+        PortProber.Result previousPorts = ports;
+        String previousWarning = warning;
+        if (container.isRunning()) {
+            ports = portProber.result();
+            // Until its first probe passes, a restarted agent keeps what the previous one reported.
+            warning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
+        }
+        return !ports.equals(previousPorts) || !warning.equals(previousWarning);
+    }
+
+    void stop() {
+        prober.stop();
+        portProber.stop();
+    }
+
+    PortProber.Result ports() {
+        return ports;
+    }
+
+    String warning() {
+        return warning;
+    }
+
+    /** A task is starting until its awaited ports accept connections, whatever its health check allows. */
+    ContainerHealth health(TrackedContainer container, Assignment assignment) {
+        ContainerSpec spec = assignment.getSpec().getContainer();
+        ContainerHealth checked = spec.getHealth().hasProbe()
+                ? prober.health()
+                : container.existing().map(existing -> namingInheritedCheck(existing.health(), spec))
+                        .orElseGet(ContainerHealth.None::new);
+        return checked instanceof ContainerHealth.Unhealthy
+                || ports.open().containsAll(assignment.getAwaitedPortsList())
+                        ? checked
+                        : new ContainerHealth.Starting();
+    }
+
+    /** The image's check may not fit a task's own command, and nothing in the spec shows that there is a check. */
+    private static ContainerHealth namingInheritedCheck(ContainerHealth health, ContainerSpec spec) {
+        boolean hasOwnCommand = spec.getCommandCount() > 0 || spec.getArgsCount() > 0;
+        if (health instanceof ContainerHealth.Unhealthy(String output) && hasOwnCommand
+                && spec.getHealth().getTestCount() == 0) {
+            return new ContainerHealth.Unhealthy("the image's HEALTHCHECK failed (--no-healthcheck turns it off)"
+                    + (output.isEmpty() ? "" : ": " + output));
+        }
+        return health;
+    }
+}

@@ -42,23 +42,27 @@ class PlanningBenchmarkTest {
 
     private static final List<Integer> SLOTS = List.of(250, 1_000, 2_000);
     private static final int LANES = 20;
+    private static final int TASKS_PER_OTHER_SERVICE = 10;
     /** About as many as a real leader finds queued after a step. */
     private static final int REPORTS_PER_STEP = 10;
     private static final int RUNS = Integer.getInteger("mure.bench.runs", 5);
 
     @Test
     void rollingUpdate() {
-        print("100 nodes", 100, List.of());
-        print("100 nodes, a constraint", 100, List.of("node.role==worker"));
-        print("1,000 nodes", 1_000, List.of());
+        print("100 nodes", new Leader(ClusterState.empty()).createCluster(100, 0), List.of());
+        print("100 nodes, a constraint", new Leader(ClusterState.empty()).createCluster(100, 0),
+                List.of("node.role==worker"));
+        print("1,000 nodes, 200 other services", new Leader(ClusterState.empty()).createCluster(1_000, 200), List.of());
     }
 
     /** Prints the best of several runs, of which the first ones warm up the JVM. */
-    private static void print(String label, int nodes, List<String> constraints) {
+    private static void print(String label, ClusterState cluster, List<String> constraints) {
+        List<ClusterState> deployed =
+                SLOTS.stream().map(slots -> new Leader(cluster).deploy("web", 1, slots, constraints)).toList();
         double[] best = SLOTS.stream().mapToDouble(_ -> Double.MAX_VALUE).toArray();
         for (int run = 0; run < RUNS; run++) {
             for (int i = 0; i < best.length; i++) {
-                best[i] = Math.min(best[i], new Leader(nodes).millisPerTask(SLOTS.get(i), constraints));
+                best[i] = Math.min(best[i], new Leader(deployed.get(i)).millisPerTask(SLOTS.get(i), constraints));
             }
         }
         System.out.printf("%s: %.3f, %.3f and %.3f ms per task with %s slots; ratio %.1f%n", label, best[0], best[1],
@@ -70,11 +74,17 @@ class PlanningBenchmarkTest {
 
         private final PlanningRound round = new PlanningRound(Planners.inOrder(this::nextId));
         private final SequencedSet<String> tasksToReport = new LinkedHashSet<>();
-        private ClusterState state = ClusterState.empty();
-        private long nowMillis = 1_000;
+        private ClusterState state;
+        private long nowMillis;
         private int lastId;
 
-        Leader(int nodes) {
+        Leader(ClusterState state) {
+            this.state = state;
+            this.nowMillis = state.clockMillis();
+            this.lastId = state.nodes().size() + state.tasks().size();
+        }
+
+        ClusterState createCluster(int nodes, int services) {
             List<Mutation> mutations = new ArrayList<>();
             mutations.add(Mutation.newBuilder()
                     .setPutCluster(Cluster.newBuilder().setId("cluster").setTaskHistoryLimit(5)
@@ -92,23 +102,26 @@ class PlanningBenchmarkTest {
                         .build());
             }
             step(mutations);
+            for (int i = 0; i < services; i++) {
+                deploy("other" + i, 1, TASKS_PER_OTHER_SERVICE, List.of());
+            }
+            return state;
         }
 
         double millisPerTask(int slots, List<String> constraints) {
-            deploy(1, slots, constraints);
             long startNanos = cpuNanos();
-            deploy(2, slots, constraints);
+            deploy("web", 2, slots, constraints);
             double millis = (cpuNanos() - startNanos) / 1e6;
             assertThat(state.rollout("web").orElseThrow().getSlotsList()).hasSize(slots)
                     .allMatch(SlotProgress::getGood);
             return millis / slots;
         }
 
-        private void deploy(long number, int slots, List<String> constraints) {
-            Revision.Builder revision = Revision.newBuilder().setServiceId("web").setNumber(number);
+        ClusterState deploy(String name, long number, int slots, List<String> constraints) {
+            Revision.Builder revision = Revision.newBuilder().setServiceId(name).setNumber(number);
             revision.getTaskBuilder().getContainerBuilder().setImage("web:" + number);
             revision.getTaskBuilder().getPlacementBuilder().addAllConstraints(constraints);
-            Service.Builder service = Service.newBuilder().setId("web").setName("web").setRevision(number);
+            Service.Builder service = Service.newBuilder().setId(name).setName(name).setRevision(number);
             service.getReplicatedBuilder().setReplicas(slots);
             service.getUpdateBuilder().setMonitor(Durations.fromSeconds(5)).getParallelismBuilder().setCount(LANES);
             step(List.of(Mutation.newBuilder().setPutRevision(revision).build(),
@@ -120,6 +133,7 @@ class PlanningBenchmarkTest {
                 }
                 step(reports);
             }
+            return state;
         }
 
         private void step(List<Mutation> mutations) {
@@ -145,7 +159,8 @@ class PlanningBenchmarkTest {
             state = applied.state();
             for (String id : applied.delta().tasks()) {
                 Task changed = state.task(id).orElseThrow();
-                state.tasksOfSlot("web", changed.getSlot()).forEach(task -> tasksToReport.add(task.getId()));
+                state.tasksOfSlot(changed.getServiceId(), changed.getSlot())
+                        .forEach(task -> tasksToReport.add(task.getId()));
             }
             return applied;
         }

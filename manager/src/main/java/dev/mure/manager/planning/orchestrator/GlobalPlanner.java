@@ -23,11 +23,11 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -72,19 +72,20 @@ public final class GlobalPlanner implements Planner {
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
-        Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
-        Map<String, Slot> byNode = new TreeMap<>();
+        Eligibility eligibility =
+                Eligibility.of(state.currentRevision(service).orElseGet(Revision::getDefaultInstance));
+        Map<String, Slot> byNode = new HashMap<>();
         List<Slot> slots = Slot.existingOf(state, service.getId());
         slots.forEach(slot -> byNode.putIfAbsent(slot.tasks().getLast().getOnlyNodeId(), slot));
         List<Slot> surplus = slots.stream().filter(slot -> {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(node -> mayKeepSlot(revision, node)).isEmpty()
+                    || (state.node(nodeId).filter(eligibility::mayKeepSlot).isEmpty()
                             && !isKeptForJob(state, service, slot));
         }).toList();
         boolean mayCreateTasks = ScheduledRuns.mayCreateTasks(state, service);
         List<Node> nodesWithoutSlot = state.nodes().stream()
-                .filter(node -> mayCreateTasks && !byNode.containsKey(node.getId()) && mayGetSlot(revision, node))
+                .filter(node -> mayCreateTasks && !byNode.containsKey(node.getId()) && eligibility.mayGetSlot(node))
                 .toList();
         surplus.stream().limit(batchSize).forEach(plan::remove);
         createSlots(state, service, nodesWithoutSlot.stream().limit(batchSize).toList(), plan);
@@ -94,9 +95,12 @@ public final class GlobalPlanner implements Planner {
     }
 
     private void createSlots(ClusterState state, Service service, List<Node> nodes, Plan.Builder plan) {
+        if (nodes.isEmpty()) {
+            return;
+        }
         Set<Integer> usedNumbers =
                 Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
-        boolean fenced = !nodes.isEmpty() && new RemovalFence(state).mayBlock(service);
+        boolean fenced = new RemovalFence(state).mayBlock(service);
         long scheduledRun = CurrentSpec.scheduledRun(service.getScheduleStatus());
         int number = 1;
         for (Node node : nodes) {
@@ -147,21 +151,31 @@ public final class GlobalPlanner implements Planner {
     /** True if at least one node is eligible for a slot of the service. */
     public static boolean hasEligibleNodes(ClusterState state, Service service) {
         return state.currentRevision(service)
-                .filter(revision -> state.nodes().stream().anyMatch(node -> mayGetSlot(revision, node))).isPresent();
+                .map(Eligibility::of).filter(eligibility -> state.nodes().stream().anyMatch(eligibility::mayGetSlot))
+                .isPresent();
     }
 
-    private static boolean mayKeepSlot(Revision revision, Node node) {
-        return node.getAvailability() != Node.Availability.DRAIN && matchesPlacement(revision, node)
-                && !RequiredDevices.of(revision).isKnownToBeUnmetBy(node);
-    }
+    /** A revision's requirements on nodes, parsed once for all nodes. */
+    private record Eligibility(Constraints constraints, Platforms platforms, RequiredDevices devices) {
 
-    private static boolean mayGetSlot(Revision revision, Node node) {
-        return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription()
-                && node.getAvailability() == Node.Availability.ACTIVE && matchesPlacement(revision, node)
-                && RequiredDevices.of(revision).isMetBy(node);
-    }
+        static Eligibility of(Revision revision) {
+            return new Eligibility(Constraints.of(revision.getTask().getPlacement()), Platforms.of(revision),
+                    RequiredDevices.of(revision));
+        }
 
-    private static boolean matchesPlacement(Revision revision, Node node) {
-        return Constraints.areMet(revision.getTask().getPlacement(), node) && Platforms.of(revision).isMetBy(node);
+        boolean mayKeepSlot(Node node) {
+            return node.getAvailability() != Node.Availability.DRAIN && matchesPlacement(node)
+                    && !devices.isKnownToBeUnmetBy(node);
+        }
+
+        boolean mayGetSlot(Node node) {
+            return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription()
+                    && node.getAvailability() == Node.Availability.ACTIVE && matchesPlacement(node)
+                    && devices.isMetBy(node);
+        }
+
+        private boolean matchesPlacement(Node node) {
+            return constraints.isMetBy(node) && platforms.isMetBy(node);
+        }
     }
 }

@@ -84,6 +84,11 @@ public final class NodeCapacity {
         return node;
     }
 
+    /** Returns the number of the node's live tasks in the state, without those that were just placed. */
+    int liveTasks() {
+        return load.live();
+    }
+
     /**
      * Returns the first reason why this node cannot accept the task.
      *

@@ -81,8 +81,7 @@ final class NodeRanking {
         this.data = new DataLocator(state);
         this.fence = new RemovalFence(state);
         for (Node node : ClusterCapacity.candidates(state)) {
-            Candidate candidate = new Candidate(candidates.size(), NodeCapacity.of(state, node),
-                    state.loadOn(node.getId()).live());
+            Candidate candidate = new Candidate(candidates.size(), NodeCapacity.of(state, node));
             candidates.add(candidate);
             byNode.put(node.getId(), candidate);
         }
@@ -91,8 +90,14 @@ final class NodeRanking {
     /** True if placing the task may succeed. Must be called before any task is placed. */
     boolean mayPlace(Task task) {
         TaskClass taskClass = classify(task);
-        return placeableAtStart.computeIfAbsent(taskClass, key -> findBest(task, taskClass, Map.of()).isPresent())
+        return placeableAtStart.computeIfAbsent(taskClass, _ -> fitsAnywhere(task, taskClass))
                 || !takenOver(task).isEmpty();
+    }
+
+    private boolean fitsAnywhere(Task task, TaskClass taskClass) {
+        TaskRequirements required = requirementsOf(taskClass, task);
+        return suitableNodes(task, taskClass, required).stream()
+                .anyMatch(candidate -> candidate.capacity.hasCapacity(required, ResourceDemand.NONE));
     }
 
     /**
@@ -144,27 +149,26 @@ final class NodeRanking {
         TaskRequirements required = requirementsOf(taskClass, task);
         int[] serviceTasks = serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode);
         Optional<Task> predecessor = state.task(task.getPredecessorId());
-        String predecessorNode = predecessor.map(Task::getNodeId).orElse("");
+        int predecessorPosition =
+                predecessor.map(old -> byNode.get(old.getNodeId())).map(match -> match.position).orElse(-1);
         int leaving = predecessor.filter(TaskStates::isLive).isPresent() ? 1 : 0;
         Map<String, Integer> failures = failuresByNode(task);
         Set<String> avoided = failingNodes.computeIfAbsent(taskClass.withoutLocation(),
                 key -> FailingNodes.of(state, taskClass.serviceId(), taskClass.revision(), nowMillis));
         GroupCounts groupCounts =
                 groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
-                        Optional.ofNullable(byNode.get(predecessorNode)).filter(_ -> leaving > 0)
-                                .map(match -> match.position).orElse(-1));
+                        leaving > 0 ? predecessorPosition : -1);
         Optional<Ranked> best = Optional.empty();
-        for (Candidate candidate : suitable.computeIfAbsent(taskClass,
-                key -> findSuitable(task, taskClass, required))) {
-            if (candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
-                boolean isPredecessorNode = candidate.nodeId().equals(predecessorNode);
-                int discount = isPredecessorNode ? leaving : 0;
-                Ranked next = new Ranked(candidate, avoided.contains(candidate.nodeId()),
-                        failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
-                        serviceTasks[candidate.position] - discount, candidate.liveTasks - discount, isPredecessorNode);
-                if (best.isEmpty() || next.isBetterThan(best.get())) {
-                    best = Optional.of(next);
-                }
+        for (Candidate candidate : suitableNodes(task, taskClass, required)) {
+            boolean isPredecessorNode = candidate.position == predecessorPosition;
+            int discount = isPredecessorNode ? leaving : 0;
+            Ranked next = new Ranked(candidate, avoided.contains(candidate.nodeId()),
+                    failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
+                    serviceTasks[candidate.position] - discount, candidate.liveTasks - discount, isPredecessorNode);
+            // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
+            if ((best.isEmpty() || next.isBetterThan(best.get()))
+                    && candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
+                best = Optional.of(next);
             }
         }
         return best.map(Ranked::candidate);
@@ -176,11 +180,11 @@ final class NodeRanking {
                 .orElse(List.of()), candidates.stream().map(candidate -> candidate.capacity.node()).toList());
     }
 
-    private List<Candidate> findSuitable(Task task, TaskClass taskClass, TaskRequirements required) {
-        return allowedNodes(taskClass).stream()
+    private List<Candidate> suitableNodes(Task task, TaskClass taskClass, TaskRequirements required) {
+        return suitable.computeIfAbsent(taskClass, _ -> allowedNodes(taskClass).stream()
                 .filter(candidate -> dataFailure(task, taskClass, candidate).isEmpty()
                         && candidate.capacity.isSuitable(required))
-                .toList();
+                .toList());
     }
 
     private Optional<PlacementFailure> dataFailure(Task task, TaskClass taskClass, Candidate candidate) {
@@ -257,8 +261,14 @@ final class NodeRanking {
     }
 
     private int[] countByNode(String serviceId) {
-        Map<String, Integer> counts = state.liveTasksByNode(serviceId);
-        return candidates.stream().mapToInt(candidate -> counts.getOrDefault(candidate.nodeId(), 0)).toArray();
+        int[] counts = new int[candidates.size()];
+        state.liveTasksByNode(serviceId).forEach((nodeId, count) -> {
+            Candidate candidate = byNode.get(nodeId);
+            if (candidate != null) {
+                counts[candidate.position] = count;
+            }
+        });
+        return counts;
     }
 
     /**
@@ -306,10 +316,10 @@ final class NodeRanking {
         final NodeCapacity capacity;
         int liveTasks;
 
-        Candidate(int position, NodeCapacity capacity, int liveTasks) {
+        Candidate(int position, NodeCapacity capacity) {
             this.position = position;
             this.capacity = capacity;
-            this.liveTasks = liveTasks;
+            this.liveTasks = capacity.liveTasks();
         }
 
         String nodeId() {

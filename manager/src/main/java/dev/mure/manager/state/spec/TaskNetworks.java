@@ -1,6 +1,7 @@
 package dev.mure.manager.state.spec;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.SlotIndex;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.AddressRange;
 import dev.mure.spec.BuiltInNetworks;
@@ -44,17 +45,18 @@ public final class TaskNetworks {
     /** Returns a service's networks: those of its spec, and those of tasks that an update has not replaced yet. */
     public static SortedSet<String> of(ClusterState state, Service service) {
         SortedSet<String> networks = new TreeSet<>();
-        // Fast path: most services have no networks, and some have thousands of tasks.
+        // Fast path: most services have no networks.
         if (state.revisionsOf(service.getId()).stream()
                 .allMatch(revision -> revision.getTask().getNetworksCount() == 0)) {
             return networks;
         }
         Stream<Long> current = service.getRemoved() ? Stream.empty() : Stream.of(service.getRevision());
-        Stream<Long> inUse = state.tasksOfService(service.getId())
-                .stream()
+        SlotIndex slots = state.slotIndex(service.getId());
+        Stream<Long> unsteady = slots.unsteady().stream()
+                .flatMap(slot -> state.tasksOfSlot(service.getId(), slot).stream())
                 .filter(task -> !TaskStates.isTerminal(task) || (TaskStates.isDesired(task) && !service.getRemoved()))
                 .map(Task::getRevision);
-        Stream.concat(current, inUse)
+        Stream.concat(current, Stream.concat(slots.steadyRevisions().stream(), unsteady))
                 .distinct()
                 .flatMap(number -> state.revision(service.getId(), number).stream())
                 .map(Revision::getTask)

@@ -8,6 +8,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -75,6 +76,10 @@ public final class SlotIndex {
         SortedMap<Long, BitSet> copy = new TreeMap<>();
         steady.forEach((revision, slots) -> copy.put(revision, (BitSet) slots.clone()));
         return copy;
+    }
+
+    public Set<Long> steadyRevisions() {
+        return steady.keySet();
     }
 
     public int steadyCount() {

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.CpuTime;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.it.https.H2load;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -27,8 +29,10 @@ import java.util.stream.Stream;
  */
 final class HttpsBenchmark implements Benchmark {
 
-    /** Lets the JVM compile the proxy, as it has on any node that has served for a minute. */
-    private static final int WARM_UP_REQUESTS = 100_000;
+    private static final int WARM_UP_RUN_SECONDS = 2;
+    private static final int WARM_UP_HANDSHAKES_PER_RUN = 500;
+    /** The share of its steady rate at which a proxy counts as warm. */
+    private static final double WARM = 0.9;
     private static final int HANDSHAKES_PER_RUN = 2_000;
     /** Slow enough for every proxy, and fast enough to end before an idle timeout. */
     private static final int CONNECTIONS_PER_SECOND = 250;
@@ -41,7 +45,19 @@ final class HttpsBenchmark implements Benchmark {
     /** @param options those of h2load */
     private record Workload(String label, List<String> options) {}
 
+    /** @param seconds the time from the start of the warm-up to the end of this run */
+    private record WarmUpRun(Workload workload, long seconds, double perSecond) {}
+
     private record Proxy(String name, int port, long pid) {
+
+        /** Fails if any request fails. */
+        H2load.Result load(Workload workload, String... more) throws IOException {
+            H2load.Result result = H2load.run(command(workload.options, more));
+            if (result.failed() > 0) {
+                throw new IOException(name + " failed requests: " + result.output());
+            }
+            return result;
+        }
 
         List<String> command(List<String> options, String... more) {
             return H2load.command("https://localhost:" + port + "/", "127.0.0.1:" + port,
@@ -51,13 +67,14 @@ final class HttpsBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--rounds", "--seconds", "--idle");
+        return List.of("--rounds", "--seconds", "--warm-up", "--idle");
     }
 
     @Override
     public JsonObject run(CommandLineOptions options) throws IOException {
         int rounds = options.number("--rounds", 3);
         int seconds = options.number("--seconds", 5);
+        Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 120));
         int idleConnections = options.number("--idle", 10_000);
         List<Process> peers = new ArrayList<>();
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
@@ -83,7 +100,11 @@ final class HttpsBenchmark implements Benchmark {
             }
             JsonObject json = new JsonObject();
             json.addProperty("measured", "a domain compared with other reverse proxies");
-            measureThroughput(proxies, rounds, seconds, cluster.directory().resolve("latencies"), json);
+            List<WarmUpRun> warmUpRuns = warmUp(proxies.getFirst(), warmUp);
+            Comparison comparison = compare(proxies, seconds, cluster.directory().resolve("latencies"));
+            comparison.measure(rounds);
+            comparison.describe(json);
+            describeWarmUp(warmUpRuns, comparison, json);
             for (Proxy proxy : proxies) {
                 measureIdleConnections(proxy, idleConnections, json);
             }
@@ -103,30 +124,58 @@ final class HttpsBenchmark implements Benchmark {
                 Files.readString(certificate) + Files.readString(key));
     }
 
-    private static void measureThroughput(List<Proxy> proxies, int rounds, int seconds, Path log, JsonObject json)
-            throws IOException {
-        for (Workload workload : List.of(HTTP1, HTTP2)) {
-            var _ = H2load.run(proxies.getFirst().command(workload.options, "--requests=" + WARM_UP_REQUESTS));
+    /**
+     * Lets the JVM compile the proxy. The workloads alternate, because each new one invalidates compiled code. The peers
+     * are compiled ahead of time, so the first round of the comparison, which is discarded, is enough for them.
+     */
+    private static List<WarmUpRun> warmUp(Proxy mure, Duration duration) throws IOException {
+        List<WarmUpRun> runs = new ArrayList<>();
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < duration.toNanos()) {
+            var _ = mure.load(HANDSHAKES, "--requests=" + WARM_UP_HANDSHAKES_PER_RUN);
+            for (Workload workload : List.of(HTTP1, HTTP2)) {
+                double perSecond = mure.load(workload, "--duration=" + WARM_UP_RUN_SECONDS).perSecond();
+                long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+                runs.add(new WarmUpRun(workload, seconds, perSecond));
+                BenchMain.progress("warm-up, " + seconds + " s: " + workload.label() + " " + (long) perSecond + "/s");
+            }
         }
+        return runs;
+    }
+
+    /** Adds the rates of the cold proxy, and the time under full load until it was warm. */
+    private static void describeWarmUp(List<WarmUpRun> runs, Comparison comparison, JsonObject json) {
+        for (Workload workload : List.of(HTTP1, HTTP2)) {
+            String label = workload.label();
+            double steady = comparison.median(label + "_per_s_mure");
+            List<WarmUpRun> own = runs.stream().filter(run -> run.workload().equals(workload)).toList();
+            json.addProperty(label + "_cold_per_s_mure", Measurements.rounded(own.getFirst().perSecond()));
+            own.stream().filter(run -> run.perSecond() >= WARM * steady).findFirst().ifPresentOrElse(
+                    run -> json.addProperty(label + "_warm_after_s_mure", run.seconds()),
+                    () -> BenchMain.progress(label + " was still getting faster after the warm-up: raise --warm-up"));
+        }
+    }
+
+    private static Comparison compare(List<Proxy> proxies, int seconds, Path log) {
         Comparison comparison = new Comparison();
         for (Workload workload : List.of(HTTP1, HTTP2, HANDSHAKES)) {
             // h2load never ends a timed run whose clients reconnect.
             String length = workload.equals(HANDSHAKES) ? "--requests=" + HANDSHAKES_PER_RUN : "--duration=" + seconds;
             for (Proxy proxy : proxies) {
+                AtomicLong cpuMicrosPerRequest = new AtomicLong();
                 comparison.add(workload.label() + "_per_s_" + proxy.name(), () -> {
                     Files.deleteIfExists(log);
-                    H2load.Result result = H2load.run(proxy.command(workload.options, length, "--log-file=" + log));
-                    if (result.failed() > 0) {
-                        throw new IOException(proxy.name() + " failed requests: " + result.output());
-                    }
+                    CpuTime cpu = new CpuTime(proxy.pid());
+                    H2load.Result result = proxy.load(workload, length, "--log-file=" + log);
+                    cpuMicrosPerRequest.set(cpu.used().toNanos() / 1000 / result.succeeded());
                     return result.perSecond();
                 });
-                // Reads the log of the run above.
+                // These two describe the run above.
                 comparison.add(workload.label() + "_p99_ms_" + proxy.name(), () -> p99Millis(log));
+                comparison.add(workload.label() + "_cpu_us_" + proxy.name(), cpuMicrosPerRequest::get);
             }
         }
-        comparison.measure(rounds);
-        comparison.describe(json);
+        return comparison;
     }
 
     /** Each line has the start time, the status and the latency in microseconds. */

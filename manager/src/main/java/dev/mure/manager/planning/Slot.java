@@ -6,10 +6,10 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 
 /**
  * One slot of a service with all its tasks, current and past.
@@ -36,9 +36,13 @@ public record Slot(SlotId id, List<Task> tasks) {
 
     /** Returns all slots of a service that have at least one task, sorted by number. */
     public static List<Slot> allOf(ClusterState state, String serviceId) {
+        return group(serviceId, state.tasksOfService(serviceId));
+    }
+
+    private static List<Slot> group(String serviceId, List<Task> tasks) {
         List<Slot> slots = new ArrayList<>();
         List<Task> slotTasks = new ArrayList<>();
-        for (Task task : state.tasksOfService(serviceId)) {
+        for (Task task : tasks) {
             if (!slotTasks.isEmpty() && slotTasks.getFirst().getSlot() != task.getSlot()) {
                 slots.add(of(serviceId, slotTasks));
                 slotTasks.clear();
@@ -57,15 +61,8 @@ public record Slot(SlotId id, List<Task> tasks) {
     }
 
     /** Returns those of the given slots that exist. */
-    static List<Slot> existingOf(ClusterState state, String serviceId, Collection<Integer> numbers) {
-        List<Slot> slots = new ArrayList<>(numbers.size());
-        for (int number : numbers) {
-            Slot slot = of(state, new SlotId(serviceId, number));
-            if (slot.exists()) {
-                slots.add(slot);
-            }
-        }
-        return slots;
+    static List<Slot> existingOf(ClusterState state, String serviceId, SortedSet<Integer> numbers) {
+        return group(serviceId, state.tasksOfSlots(serviceId, numbers)).stream().filter(Slot::exists).toList();
     }
 
     /** Returns the number of a service's slots that exist, without visiting the steady ones. */

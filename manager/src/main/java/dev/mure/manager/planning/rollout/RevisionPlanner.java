@@ -101,8 +101,8 @@ public final class RevisionPlanner implements Planner {
     private static void markIfStable(ClusterState state, Service service, Revision.Builder revision,
             long nowMillis, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
-        // Fast path: usually a slot is not running yet, and there may be thousands of others.
-        for (int number : state.slotIndex(service.getId()).unsteady()) {
+        // Fast path: usually one of the last slots is not running yet, and there may be thousands of others.
+        for (int number : state.slotIndex(service.getId()).unsteady().reversed()) {
             Slot slot = Slot.of(state, new SlotId(service.getId(), number));
             if (slot.exists() && lastStart(state, current, List.of(slot)).isEmpty()) {
                 return;

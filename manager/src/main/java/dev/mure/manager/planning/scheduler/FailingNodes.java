@@ -31,9 +31,7 @@ public final class FailingNodes {
     public static Set<String> of(ClusterState state, String serviceId, long revision, long nowMillis) {
         Map<Integer, List<Task>> failedBySlot = new HashMap<>();
         long loginVersion = RestartDelay.loginVersion(state, serviceId, revision);
-        List<Task> candidates = state.slotIndex(serviceId).withFailures().stream()
-                .flatMap(slot -> state.tasksOfSlot(serviceId, slot).stream()).toList();
-        for (Task task : candidates) {
+        for (Task task : state.tasksOfSlots(serviceId, state.slotIndex(serviceId).withFailures())) {
             // An image failure under an earlier registry login is no evidence against the node.
             boolean outdated = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE
                     && task.getStatus().getVersion() < loginVersion;

@@ -52,8 +52,7 @@ public final class TaskNetworks {
         }
         Stream<Long> current = service.getRemoved() ? Stream.empty() : Stream.of(service.getRevision());
         SlotIndex slots = state.slotIndex(service.getId());
-        Stream<Long> unsteady = slots.unsteady().stream()
-                .flatMap(slot -> state.tasksOfSlot(service.getId(), slot).stream())
+        Stream<Long> unsteady = state.tasksOfSlots(service.getId(), slots.unsteady()).stream()
                 .filter(task -> !TaskStates.isTerminal(task) || (TaskStates.isDesired(task) && !service.getRemoved()))
                 .map(Task::getRevision);
         Stream.concat(current, Stream.concat(slots.steadyRevisions().stream(), unsteady))

@@ -23,6 +23,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
@@ -204,6 +205,11 @@ public final class ClusterState {
     /** Returns the tasks of one slot, oldest first. */
     public List<Task> tasksOfSlot(String serviceId, int slot) {
         return tasks.ofSlot(serviceId, slot);
+    }
+
+    /** Returns the tasks of some slots, ordered by slot, then oldest first. */
+    public List<Task> tasksOfSlots(String serviceId, SortedSet<Integer> numbers) {
+        return tasks.ofSlots(serviceId, numbers);
     }
 
     public SlotIndex slotIndex(String serviceId) {

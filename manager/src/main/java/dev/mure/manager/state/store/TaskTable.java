@@ -8,11 +8,13 @@ import static java.util.stream.Collectors.toCollection;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,6 +38,9 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
     static final TaskTable EMPTY =
             new TaskTable(TreePMap.empty(), MultimapIndex.empty(), MultimapIndex.empty(), TreePSet.empty(),
                     TreePSet.empty(), NodeLoads.EMPTY);
+
+    /** Looking up a slot costs about as much as iterating over this many tasks. */
+    private static final int SLOT_LOOKUP_COST = 16;
 
     /** Builds a table in bulk, much faster than adding the tasks one by one. */
     static TaskTable of(Collection<Task> tasks, Function<Task, ResourceDemand> demands) {
@@ -69,6 +74,19 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
     /** Returns a slot's tasks, oldest first. */
     List<Task> ofSlot(String serviceId, int slot) {
         return toTasks(slotKeys(serviceId, slot));
+    }
+
+    /** Returns the tasks of some slots, ordered by slot, then oldest first. */
+    List<Task> ofSlots(String serviceId, SortedSet<Integer> slots) {
+        List<Task> tasks = new ArrayList<>();
+        SortedSet<TaskOrderKey> all = byService.get(serviceId);
+        if (slots.size() < all.size() / SLOT_LOOKUP_COST) {
+            slots.forEach(slot -> tasks.addAll(ofSlot(serviceId, slot)));
+        } else if (!slots.isEmpty()) {
+            Set<Integer> wanted = new HashSet<>(slots);
+            all.stream().filter(key -> wanted.contains(key.slot())).forEach(key -> tasks.add(key.task()));
+        }
+        return tasks;
     }
 
     /**

@@ -29,6 +29,7 @@ public final class GrpcServer implements AutoCloseable {
     private final Server server;
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames;
+    private final HandshakeExecutor handshakes = new HandshakeExecutor();
     private final ExecutorService handlers =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grpc-", 0).factory());
 
@@ -43,27 +44,28 @@ public final class GrpcServer implements AutoCloseable {
      */
     public GrpcServer(InetSocketAddress address, SslContext tls, AccessControl access,
             Supplier<Optional<String>> notServingReason, List<ServerServiceDefinition> services) {
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(address, BulkWindowNegotiator.credentials(tls))
-                .addTransportFilter(access.transportFilter())
-                .intercept(access)
-                .handshakeTimeout(Limits.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .executor(handlers)
-                .maxInboundMessageSize(Limits.MESSAGE_BYTES)
-                .maxInboundMetadataSize(Limits.HEADER_BYTES)
-                // By default the window grows to 8 MB per call.
-                .flowControlWindow(Limits.FLOW_CONTROL_WINDOW_BYTES)
-                .maxConcurrentCallsPerConnection(Limits.CALLS_PER_CONNECTION)
-                .maxRstFramesPerWindow(Limits.RESETS, (int) Limits.RESET_WINDOW.toSeconds())
-                .maxConnectionIdle(Limits.IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                // Detect peers that vanish silently, and disconnect peers that ping too often.
-                .keepAliveTime(Limits.KEEPALIVE_TIME.toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(Limits.KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .permitKeepAliveTime(5, TimeUnit.SECONDS)
-                .permitKeepAliveWithoutCalls(true)
-                .addService(ServerInterceptors.intercept(health.getHealthService(),
-                        new HealthReasonInterceptor(notServingReason)))
-                .addService(ProtoReflectionServiceV1.newInstance())
-                .addService(legacyReflection());
+        NettyServerBuilder builder =
+                NettyServerBuilder.forAddress(address, ServerNegotiator.credentials(tls, handshakes))
+                        .addTransportFilter(access.transportFilter())
+                        .intercept(access)
+                        .handshakeTimeout(Limits.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .executor(handlers)
+                        .maxInboundMessageSize(Limits.MESSAGE_BYTES)
+                        .maxInboundMetadataSize(Limits.HEADER_BYTES)
+                        // By default the window grows to 8 MB per call.
+                        .flowControlWindow(Limits.FLOW_CONTROL_WINDOW_BYTES)
+                        .maxConcurrentCallsPerConnection(Limits.CALLS_PER_CONNECTION)
+                        .maxRstFramesPerWindow(Limits.RESETS, (int) Limits.RESET_WINDOW.toSeconds())
+                        .maxConnectionIdle(Limits.IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        // Detect peers that vanish silently, and disconnect peers that ping too often.
+                        .keepAliveTime(Limits.KEEPALIVE_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                        .keepAliveTimeout(Limits.KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .permitKeepAliveTime(5, TimeUnit.SECONDS)
+                        .permitKeepAliveWithoutCalls(true)
+                        .addService(ServerInterceptors.intercept(health.getHealthService(),
+                                new HealthReasonInterceptor(notServingReason)))
+                        .addService(ProtoReflectionServiceV1.newInstance())
+                        .addService(legacyReflection());
         services.forEach(builder::addService);
         healthNames = Stream.concat(Stream.of(HealthStatusManager.SERVICE_NAME_ALL_SERVICES),
                 services.stream().map(service -> service.getServiceDescriptor().getName())).toList();
@@ -109,6 +111,7 @@ public final class GrpcServer implements AutoCloseable {
             server.awaitTermination(1, TimeUnit.SECONDS);
         }
         handlers.shutdown();
+        handshakes.close();
     }
 
     /** Stops the server immediately. */

@@ -3,11 +3,13 @@ package dev.mure.manager.api.grpc;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.trust.grpc.BulkCalls;
 import io.grpc.ServerCredentials;
+import io.grpc.internal.FixedObjectPool;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.NettySslContextServerCredentials;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerAdapter;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -20,30 +22,42 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 
 /**
- * Negotiates TLS, and enlarges the flow control window of {@linkplain BulkCalls bulk calls}. A call transfers at most
- * one window per round trip, and gRPC's public API has one size for all calls, which must be small because of logs.
+ * Negotiates TLS on a manager's port, with two additions that gRPC's public API lacks. It closes new connections while
+ * the {@link HandshakeExecutor} is overloaded, and it enlarges the flow control window of {@linkplain BulkCalls bulk
+ * calls}.
  *
- * <p>Any caller may request the larger window, because it is no larger than the message that a call may buffer anyway.
+ * <p>A call transfers at most one window per round trip, and the size for all calls must be small because of logs. Any
+ * caller may request the larger window, because it is no larger than the message that a call may buffer anyway.
  */
-final class BulkWindowNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+final class ServerNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
 
     private final InternalProtocolNegotiator.ProtocolNegotiator tls;
+    private final HandshakeExecutor handshakes;
 
-    private BulkWindowNegotiator(InternalProtocolNegotiator.ProtocolNegotiator tls) {
+    private ServerNegotiator(InternalProtocolNegotiator.ProtocolNegotiator tls, HandshakeExecutor handshakes) {
+        this.handshakes = handshakes;
         this.tls = tls;
     }
 
-    /** Returns TLS credentials that use this negotiator. Handshakes run on the server's executor, as by default. */
-    static ServerCredentials credentials(SslContext sslContext) {
+    /** Returns TLS credentials that use this negotiator. */
+    static ServerCredentials credentials(SslContext sslContext, HandshakeExecutor handshakes) {
         InternalProtocolNegotiator.ServerFactory tlsFactory =
                 InternalNettyServerCredentials.toNegotiator(NettySslContextServerCredentials.create(sslContext));
         InternalProtocolNegotiator.ServerFactory factory =
-                executors -> new BulkWindowNegotiator(tlsFactory.newNegotiator(executors));
+                _ -> new ServerNegotiator(tlsFactory.newNegotiator(new FixedObjectPool<>(handshakes)), handshakes);
         return InternalNettyServerCredentials.create(factory);
     }
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
+        if (handshakes.isOverloaded()) {
+            return new ChannelHandlerAdapter() {
+                @Override
+                public void handlerAdded(ChannelHandlerContext context) {
+                    var _ = context.close();
+                }
+            };
+        }
         Http2FrameListener grpcListener = handler.decoder().frameListener();
         handler.decoder().frameListener(new BulkHeaderListener(grpcListener, handler.connection()));
         return tls.newHandler(handler);

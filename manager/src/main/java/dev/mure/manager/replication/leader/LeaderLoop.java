@@ -68,6 +68,7 @@ public final class LeaderLoop implements AutoCloseable {
     private final DecisionQueue decisionQueue;
     private final Semaphore inFlightPermits = new Semaphore(MAX_ENTRIES_IN_FLIGHT);
     private final WorkQueue workQueue = new WorkQueue();
+    private final Backlog backlog = new Backlog();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -130,7 +131,7 @@ public final class LeaderLoop implements AutoCloseable {
         try {
             submit(firstEntry());
             serveClientsUntil(lastCommit);
-            workQueue.add(Changes.everything(pending));
+            backlog.fill(pending, now());
             while (!closed) {
                 runRound(MAX_WAIT_MILLIS);
             }
@@ -176,13 +177,24 @@ public final class LeaderLoop implements AutoCloseable {
         for (PendingDecision<?> request : requests) {
             entry = decide(request, entry);
         }
-        submit(plan(entry));
+        long now = now();
+        submit(plan(workQueue.take(now, pending, MAX_TASKS_PER_ROUND), now, entry));
+        if (backlog.isDue(decisionQueue.size() > 0, now())) {
+            reconcileBacklogSlice();
+        }
+    }
+
+    private void reconcileBacklogSlice() throws InterruptedException {
+        long start = now();
+        PendingEntry entry = plan(backlog.take(pending, start), start, newEntry());
+        backlog.onReconciled(start, now());
+        submit(entry);
     }
 
     /** Blocks until there is something to decide or to plan, and returns the dequeued decisions. */
     private List<PendingDecision<?>> awaitWork(long maxWaitMillis) throws InterruptedException {
         List<PendingDecision<?>> requests = new ArrayList<>();
-        if (!workQueue.hasWork()) {
+        if (!workQueue.hasWork() && !backlog.hasWork()) {
             decisionQueue.poll(millisToNextTimer(maxWaitMillis)).ifPresent(requests::add);
         }
         awaitCapacity();
@@ -266,9 +278,7 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     /** Runs the planners on the changes and appends their mutations, which are committed together with the changes. */
-    private PendingEntry plan(PendingEntry entry) throws InterruptedException {
-        long now = now();
-        Changes changes = workQueue.take(now, pending, MAX_TASKS_PER_ROUND);
+    private PendingEntry plan(Changes changes, long now, PendingEntry entry) throws InterruptedException {
         if (changes.isEmpty()) {
             return entry;
         }

@@ -48,7 +48,7 @@ class WorkQueueTest {
     }
 
     /** Returns a state with one service per count, each with that number of tasks. */
-    private static ClusterState withTasks(int... counts) {
+    static ClusterState withTasks(int... counts) {
         Transaction.Builder transaction = Transaction.newBuilder();
         for (int service = 0; service < counts.length; service++) {
             String id = "s" + service;

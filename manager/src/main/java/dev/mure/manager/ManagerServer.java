@@ -85,6 +85,7 @@ import dev.mure.manager.lifecycle.start.CloneCheck;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.unlock.Autolock;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.ReconnectStorm;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.DivergenceReports;
@@ -221,7 +222,8 @@ final class ManagerServer {
     private final class AgentAccess {
         final RouteAcks routeAcks = new RouteAcks();
         final DivergenceReports divergenceReports =
-                new DivergenceReports(() -> member.voters().size(), System::nanoTime);
+                new DivergenceReports(() -> member.voters().size(),
+                        () -> ReconnectStorm.window(member.feed().current()), System::nanoTime);
         final LeaderReporter reporter =
                 new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
         final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,

@@ -1,5 +1,6 @@
 package dev.mure.agent.session;
 
+import dev.mure.node.ReconnectSchedule.Failure;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.ManagerMessage;
@@ -60,7 +61,7 @@ final class ManagerStream implements AutoCloseable {
             while (endCause.get() == null && !call.map(ClientCallStreamObserver::isReady).orElse(false)) {
                 if (remainingNanos <= 0) {
                     throw new SessionEndedException(
-                            "the manager accepted no messages for " + timeout.toMillis() + " ms");
+                            "the manager accepted no messages for " + timeout.toMillis() + " ms", Failure.SILENT);
                 }
                 remainingNanos = ready.awaitNanos(remainingNanos);
             }

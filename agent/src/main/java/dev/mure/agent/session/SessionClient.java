@@ -1,6 +1,5 @@
 package dev.mure.agent.session;
 
-import com.google.protobuf.Empty;
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.routes.RouteAssembler;
@@ -10,6 +9,8 @@ import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.ProtoTime;
+import dev.mure.node.ReconnectSchedule;
+import dev.mure.node.ReconnectSchedule.Failure;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.Assignments;
@@ -24,14 +25,7 @@ import dev.mure.v1.Routes;
 import dev.mure.v1.RoutesAck;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.Welcome;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
-import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -81,15 +75,15 @@ public final class SessionClient {
     private final RouteAssembler routes;
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
-    private final Random random;
     private final Consumer<DesiredNodeState> onDesiredState;
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
-    private final ManagerSelector managerSelector;
     private volatile boolean ownsNode;
+    private volatile Duration reconnectWindow = Duration.ZERO;
 
     // Accessed only by the thread that calls run().
-    private int failedAttempts;
+    private final ReconnectSchedule schedule;
+    private boolean hadSession;
     private final Set<String> loggedFailures = new HashSet<>();
 
     /**
@@ -124,11 +118,11 @@ public final class SessionClient {
         this.routes = routes;
         this.dial = dial;
         this.settings = settings;
-        this.random = random;
         this.onDesiredState = onDesiredState;
         this.nodeProblem = nodeProblem;
         this.containers = containers;
-        this.managerSelector = new ManagerSelector(joinAddresses, cluster.record().managers(), random);
+        this.schedule = new ReconnectSchedule(joinAddresses, cluster.record().managers(), settings.minRetryDelay(),
+                settings.maxRoundDelay(), random);
     }
 
     /**
@@ -138,7 +132,9 @@ public final class SessionClient {
      */
     public void run() throws WrongClusterException, InterruptedException {
         while (true) {
-            String manager = managerSelector.next();
+            String manager = schedule.next();
+            Failure failure = Failure.REFUSED;
+            hadSession = false;
             try {
                 adoptIfJoined();
                 runSession(manager);
@@ -154,12 +150,13 @@ public final class SessionClient {
                     // After a restart, nothing else would distinguish this agent from the one that has the node.
                     cluster.update(record -> record.withRefusal(nodeId, description.get().getProcess()));
                 }
+                failure = e.failure();
                 logFailure("manager " + manager + ": " + e.reason());
             } catch (ContainerRuntimeException e) {
-                failedAttempts++;
                 logFailure("the node can't accept tasks yet: " + e.reason());
             }
-            backOff();
+            Thread.sleep(
+                    hadSession ? schedule.afterSession(manager, failure) : schedule.afterAttempt(manager, failure));
         }
     }
 
@@ -193,7 +190,6 @@ public final class SessionClient {
     /** Runs one session, from the hello message until it ends. */
     private void runSession(String manager)
             throws SessionEndedException, WrongClusterException, ContainerRuntimeException, InterruptedException {
-        failedAttempts++;
         ManagedChannel channel = dial.apply(manager);
         try (ManagerStream stream = ManagerStream.open(channel)) {
             Hello hello = hello();
@@ -203,14 +199,12 @@ public final class SessionClient {
             ownsNode = true;
             joinCluster(manager, welcome.getClusterId());
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
-            managerSelector.onConnected(manager);
+            hadSession = true;
             pushedImages.onSessionStarted(manager);
-            failedAttempts = 0;
             loggedFailures.clear();
             try {
                 serve(channel, stream, heartbeatPeriod(welcome), hello.getDescription());
             } finally {
-                managerSelector.onDisconnected(manager);
                 pushedImages.onSessionEnded();
                 volumes.onSessionEnded();
             }
@@ -238,16 +232,17 @@ public final class SessionClient {
                 .setProblem(nodeProblem.get())
                 .addAllNeighbours(tasks.predecessors().neighbours())
                 .addAllVolumes(tasks.predecessors().volumes())
+                .setWantsHeartbeatReplies(true)
                 .build();
     }
 
     private Welcome awaitWelcome(ManagerStream stream) throws SessionEndedException, InterruptedException {
-        Optional<ManagerMessage> first = stream.receive(settings.welcomeTimeout());
+        Duration timeout = settings.welcomeTimeout().plus(reconnectWindow);
+        Optional<ManagerMessage> first = stream.receive(timeout);
         if (first.isEmpty() || !first.get().hasWelcome()) {
-            SessionEndedException cause = new SessionEndedException(
-                    first.isEmpty()
-                            ? "no welcome within " + settings.welcomeTimeout().toMillis() + " ms"
-                            : "no welcome");
+            SessionEndedException cause = first.isEmpty()
+                    ? new SessionEndedException("no welcome within " + timeout.toMillis() + " ms", Failure.SILENT)
+                    : new SessionEndedException("no welcome");
             stream.fail(cause);
             throw cause;
         }
@@ -281,12 +276,14 @@ public final class SessionClient {
         outbox.reset();
         Thread sender =
                 Thread.ofVirtual().name("session-sender").start(() -> runSender(stream, heartbeat, sentDescription));
-        Thread probe = Thread.ofVirtual().name("session-probe").start(() -> runProbe(channel, stream));
+        ManagerProbe probe = new ManagerProbe(channel, settings.probeInterval(), settings.probeTimeout());
+        Thread prober = Thread.ofVirtual().name("session-probe").start(() -> runProbe(probe, stream));
         ExecutorService executor =
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("session-query").factory());
         try {
             while (true) {
                 Optional<ManagerMessage> message = stream.receive(RECEIVE_TIMEOUT);
+                message.ifPresent(_ -> probe.onMessage());
                 if (message.isPresent() && message.get().hasQuery()) {
                     executor.execute(() -> respond(message.get().getQuery(), stream));
                 } else if (message.isPresent() && message.get().hasRoutes()) {
@@ -298,9 +295,9 @@ public final class SessionClient {
         } finally {
             executor.shutdownNow();
             sender.interrupt();
-            probe.interrupt();
+            prober.interrupt();
             sender.join();
-            probe.join();
+            prober.join();
         }
     }
 
@@ -310,8 +307,12 @@ public final class SessionClient {
             case STATUS_ACK -> outbox.acknowledge(message.getStatusAck().getSequence());
             case MANAGERS -> {
                 List<String> managers = message.getManagers().getGrpcAddressesList();
-                managerSelector.update(managers);
+                schedule.update(managers);
                 cluster.update(record -> record.withManagers(managers));
+            }
+            case HEARTBEAT_REPLY -> {
+                schedule.setWindow(ProtoTime.toDuration(message.getHeartbeatReply().getReconnectWindow()));
+                reconnectWindow = schedule.window();
             }
             case DESIRED -> onDesiredState.accept(message.getDesired());
             case WELCOME -> throw new SessionEndedException("a second welcome");
@@ -390,9 +391,10 @@ public final class SessionClient {
                             "the container engine or the node's address has changed: starting a new session to"
                                     + " report it");
                 }
-                if (outbox.unacknowledgedFor().compareTo(settings.ackTimeout()) > 0) {
+                Duration ackTimeout = settings.ackTimeout().plus(reconnectWindow);
+                if (outbox.unacknowledgedFor().compareTo(ackTimeout) > 0) {
                     throw new SessionEndedException(
-                            "no acknowledgement of statuses within " + settings.ackTimeout().toMillis() + " ms");
+                            "no acknowledgement of statuses within " + ackTimeout.toMillis() + " ms");
                 }
             }
         } catch (SessionEndedException e) {
@@ -404,17 +406,11 @@ public final class SessionClient {
 
     // --- Probe thread
 
-    private void runProbe(ManagedChannel channel, ManagerStream stream) {
+    private void runProbe(ManagerProbe probe, ManagerStream stream) {
         try {
-            while (true) {
-                Thread.sleep(settings.probeInterval());
-                boolean answers = ManagerProbe.isResponsive(channel, settings.probeTimeout());
-                if (!answers && !Thread.currentThread().isInterrupted()) {
-                    stream.fail(new SessionEndedException(
-                            "the manager does not answer within " + settings.probeTimeout().toMillis() + " ms"));
-                    return;
-                }
-            }
+            probe.awaitSilence();
+            stream.fail(new SessionEndedException("the manager does not answer within "
+                    + settings.probeInterval().plus(settings.probeTimeout()).toMillis() + " ms", Failure.SILENT));
         } catch (InterruptedException e) {
             log.debug("Session ended");
         }
@@ -428,12 +424,6 @@ public final class SessionClient {
         return period.compareTo(MIN_HEARTBEAT) < 0 ? MIN_HEARTBEAT : period;
     }
 
-    /** Sleeps with jitter, so that the agents of a failed manager do not all reconnect at the same time. */
-    private void backOff() throws InterruptedException {
-        long maxNanos = settings.maxRetryDelay(failedAttempts, managerSelector.size()).toNanos();
-        Thread.sleep(Duration.ofNanos(maxNanos / 2 + random.nextLong(maxNanos / 2 + 1)));
-    }
-
     /**
      * Logs each distinct reason once per outage: the first one is often not the root cause, which only another manager
      * reports.
@@ -443,39 +433,6 @@ public final class SessionClient {
             log.warn("No session with a manager; retrying: {}", reason);
         } else {
             log.debug("No session: {}", reason);
-        }
-    }
-
-    /**
-     * Checks that a manager is alive, with a standard gRPC health check on the session's connection. Otherwise a
-     * suspended process or a network partition would go unnoticed for at least 10 s, the minimum keep-alive time that
-     * gRPC allows. Any response counts as alive, even that the service is not implemented.
-     */
-    private static final class ManagerProbe {
-
-        /**
-         * Uses empty messages instead of the standard ones: the check covers the whole server, so their fields are
-         * irrelevant.
-         */
-        private static final MethodDescriptor<Empty, Empty> CHECK = MethodDescriptor.<Empty, Empty>newBuilder()
-                .setType(MethodDescriptor.MethodType.UNARY)
-                .setFullMethodName("grpc.health.v1.Health/Check")
-                .setRequestMarshaller(ProtoUtils.marshaller(Empty.getDefaultInstance()))
-                .setResponseMarshaller(ProtoUtils.marshaller(Empty.getDefaultInstance()))
-                .build();
-
-        /** Returns true if the manager responds within the timeout. Blocks. */
-        static boolean isResponsive(Channel channel, Duration timeout) {
-            try {
-                Empty _ = ClientCalls.blockingUnaryCall(channel, CHECK,
-                        CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS),
-                        Empty.getDefaultInstance());
-                return true;
-            } catch (StatusRuntimeException e) {
-                Status.Code code = e.getStatus().getCode();
-                return code != Status.Code.DEADLINE_EXCEEDED && code != Status.Code.UNAVAILABLE
-                        && code != Status.Code.CANCELLED;
-            }
         }
     }
 }

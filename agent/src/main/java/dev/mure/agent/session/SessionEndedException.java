@@ -1,5 +1,6 @@
 package dev.mure.agent.session;
 
+import dev.mure.node.ReconnectSchedule.Failure;
 import dev.mure.trust.TrustFailureReason;
 import io.grpc.Status;
 import java.util.Optional;
@@ -15,9 +16,15 @@ final class SessionEndedException extends Exception {
     private final boolean rejected;
     private final boolean refusedAsClone;
     private final String reason;
+    private final Failure failure;
 
     SessionEndedException(String reason) {
+        this(reason, Failure.REFUSED);
+    }
+
+    SessionEndedException(String reason, Failure failure) {
         super(reason);
+        this.failure = failure;
         this.reason = reason;
         this.rejected = false;
         this.refusedAsClone = false;
@@ -26,6 +33,7 @@ final class SessionEndedException extends Exception {
     SessionEndedException(Status status) {
         super(status.toString(), status.getCause());
         this.reason = describe(status);
+        this.failure = Failure.REFUSED;
         this.rejected = status.getCode() == Status.Code.FAILED_PRECONDITION
                 || status.getCode() == Status.Code.PERMISSION_DENIED;
         this.refusedAsClone = status.getCode() == Status.Code.ALREADY_EXISTS;
@@ -33,6 +41,10 @@ final class SessionEndedException extends Exception {
 
     String reason() {
         return reason;
+    }
+
+    Failure failure() {
+        return failure;
     }
 
     /** Returns true if the manager has permanently rejected this agent. */

@@ -37,17 +37,27 @@ import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -332,6 +342,28 @@ class SessionClientTest {
         awaitRunning("a");
         stalled.add(addressOne);
         assertThat(other.awaitSession().hello().getNodeId()).isEqualTo("node");
+    }
+
+    @Test
+    void keepsAManagerThatSendsMessagesWhileItsProbesTimeOut() throws Exception {
+        ManagedChannel channel = new StalledChannel(FakeManager.dial(addressOne), () -> true);
+        resources.add(channel::shutdownNow);
+        AtomicInteger probes = new AtomicInteger();
+        AtomicReference<ManagerProbe> probe = new AtomicReference<>();
+        probe.set(new ManagerProbe(ClientInterceptors.intercept(channel, new ClientInterceptor() {
+            @Override
+            public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options,
+                    Channel next) {
+                if (probes.incrementAndGet() <= 3) {
+                    Objects.requireNonNull(probe.get()).onMessage();
+                }
+                return next.newCall(method, options);
+            }
+        }), Duration.ofMillis(1), LONG));
+
+        Objects.requireNonNull(probe.get()).awaitSilence();
+
+        assertThat(probes).hasValue(4);
     }
 
     @Test

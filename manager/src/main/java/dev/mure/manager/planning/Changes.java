@@ -30,9 +30,11 @@ import java.util.stream.Stream;
  * @param services the ids of services to re-evaluate as a whole
  * @param tasks task ids; some may have been deleted
  * @param objects the ids of named objects; some may have been deleted
+ * @param sessions the ids of nodes of which only the session has changed. Few planners depend on that, and when a manager
+ *     fails, it is most nodes
  */
 public record Changes(SortedSet<String> nodes, SortedSet<String> services, SortedSet<String> tasks,
-        SortedSet<String> objects) {
+        SortedSet<String> objects, SortedSet<String> sessions) {
 
     public static final Changes NONE =
             new Changes(Collections.emptySortedSet(), Collections.emptySortedSet(), Collections.emptySortedSet());
@@ -42,7 +44,14 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         this(nodes, services, tasks, Collections.emptySortedSet());
     }
 
+    /** Creates a set of changes without sessions. */
+    public Changes(SortedSet<String> nodes, SortedSet<String> services, SortedSet<String> tasks,
+            SortedSet<String> objects) {
+        this(nodes, services, tasks, objects, Collections.emptySortedSet());
+    }
+
     public Changes {
+        sessions = Collections.unmodifiableSortedSet(sessions);
         objects = Collections.unmodifiableSortedSet(objects);
         nodes = Collections.unmodifiableSortedSet(nodes);
         services = Collections.unmodifiableSortedSet(services);
@@ -87,11 +96,24 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         heldBackByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
         SortedSet<String> nodes = nodesOfMoves(delta, after);
-        if (nodes.isEmpty()) {
-            return new Changes(delta.nodes(), services, tasks, delta.objects());
+        if (!nodes.isEmpty()) {
+            after.unassignedTasks().forEach(task -> tasks.add(task.getId()));
         }
-        after.unassignedTasks().forEach(task -> tasks.add(task.getId()));
-        return new Changes(union(nodes, delta.nodes()), services, tasks, delta.objects());
+        SortedSet<String> sessions = new TreeSet<>();
+        for (String id : delta.nodes()) {
+            (differOnlyInSession(before.node(id), after.node(id)) ? sessions : nodes).add(id);
+        }
+        return new Changes(nodes, services, tasks, delta.objects(), sessions);
+    }
+
+    /** A node whose record is unchanged is in the delta for another reason. */
+    private static boolean differOnlyInSession(Optional<Node> before, Optional<Node> after) {
+        if (before.isEmpty() || after.isEmpty() || before.get().getSession().equals(after.get().getSession())) {
+            return false;
+        }
+        Node expected =
+                before.get().toBuilder().setMeta(after.get().getMeta()).setSession(after.get().getSession()).build();
+        return expected.equals(after.get()) && HeldNodes.isHeld(before.get()) == HeldNodes.isHeld(after.get());
     }
 
     /** Returns the sources and targets of the changed moves, whose fences may have closed or opened. */
@@ -176,11 +198,12 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
                 ids(timerKeys, TimerKey.Kind.NODE),
                 ids(timerKeys, TimerKey.Kind.SERVICE),
                 ids(timerKeys, TimerKey.Kind.TASK),
-                ids(timerKeys, TimerKey.Kind.OBJECT));
+                ids(timerKeys, TimerKey.Kind.OBJECT),
+                ids(timerKeys, TimerKey.Kind.SESSION));
     }
 
     public boolean isEmpty() {
-        return nodes.isEmpty() && services.isEmpty() && tasks.isEmpty() && objects.isEmpty();
+        return nodes.isEmpty() && services.isEmpty() && tasks.isEmpty() && objects.isEmpty() && sessions.isEmpty();
     }
 
     public Changes plus(Changes other) {
@@ -190,7 +213,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return other.isEmpty()
                 ? this
                 : new Changes(union(nodes, other.nodes), union(services, other.services), union(tasks, other.tasks),
-                        union(objects, other.objects));
+                        union(objects, other.objects), union(sessions, other.sessions));
     }
 
     /** Returns these changes without the given objects. */
@@ -201,16 +224,17 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return new Changes(without(nodes, TimerKey.Kind.NODE, timerKeys),
                 without(services, TimerKey.Kind.SERVICE, timerKeys),
                 without(tasks, TimerKey.Kind.TASK, timerKeys),
-                without(objects, TimerKey.Kind.OBJECT, timerKeys));
+                without(objects, TimerKey.Kind.OBJECT, timerKeys),
+                without(sessions, TimerKey.Kind.SESSION, timerKeys));
     }
 
     private static SortedSet<String> without(SortedSet<String> ids, TimerKey.Kind kind, Set<TimerKey> timerKeys) {
         return ids(ids.stream().filter(id -> !timerKeys.contains(new TimerKey(kind, id))));
     }
 
-    /** Returns the changed nodes that still exist, sorted by id. */
-    public List<Node> nodesIn(ClusterState state) {
-        return existing(nodes, state::node);
+    /** Returns the existing nodes whose session may have changed, sorted by id. */
+    public List<Node> sessionNodesIn(ClusterState state) {
+        return existing(sessions.isEmpty() ? nodes : union(nodes, sessions), state::node);
     }
 
     /** Returns the changed tasks that still exist, including those on changed nodes, sorted by id. */

@@ -9,11 +9,16 @@ public record TimerKey(Kind kind, String id) implements Comparable<TimerKey> {
 
     /** The type of object that the id refers to. */
     public enum Kind {
-        NODE, SERVICE, TASK, OBJECT
+        NODE, SERVICE, TASK, OBJECT, SESSION
     }
 
     public static TimerKey node(String id) {
         return new TimerKey(Kind.NODE, id);
+    }
+
+    /** Returns the key of a node's session. Unlike that of the node, it does not include the node's tasks. */
+    public static TimerKey session(String nodeId) {
+        return new TimerKey(Kind.SESSION, nodeId);
     }
 
     public static TimerKey service(String id) {

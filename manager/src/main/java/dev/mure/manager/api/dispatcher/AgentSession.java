@@ -1,10 +1,12 @@
 package dev.mure.manager.api.dispatcher;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.dispatcher.PendingChanges.Scope;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.NeededImages;
+import dev.mure.manager.planning.ReconnectStorm;
 import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
@@ -17,6 +19,7 @@ import dev.mure.v1.Assignments;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.Heartbeat;
+import dev.mure.v1.HeartbeatReply;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerList;
 import dev.mure.v1.ManagerMessage;
@@ -81,6 +84,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private volatile Phase phase = Phase.OPENING;
     private volatile String nodeId = "";
     private long ackedSequence;
+    private boolean wantsHeartbeatReplies;
     private String nodeProblem = "";
     private List<String> sentManagers = List.of();
     private Optional<DesiredNodeState> sentMembership = Optional.empty();
@@ -249,6 +253,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             return;
         }
         nodeProblem = truncate(hello.getProblem());
+        wantsHeartbeatReplies = hello.getWantsHeartbeatReplies();
         reports.open(this, nodeProblem, SessionOpened.newBuilder()
                 .setNodeId(hello.getNodeId())
                 .setNodeName(hello.getNodeName())
@@ -355,6 +360,12 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void receive(Heartbeat heartbeat) {
+        if (wantsHeartbeatReplies && stream.isReady()) {
+            stream.send(ManagerMessage.newBuilder()
+                    .setHeartbeatReply(HeartbeatReply.newBuilder()
+                            .setReconnectWindow(ProtoTime.toProto(ReconnectStorm.window(applied.current()))))
+                    .build());
+        }
         String problem = truncate(heartbeat.getProblem());
         if (!problem.equals(nodeProblem)) {
             nodeProblem = problem;

@@ -50,6 +50,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     private final ReportQueue reports;
     private final SessionRegistry sessions;
     private final CloneDetector clones;
+    private final ListeningClock listeningClock;
     private final AppliedState.ChangeSubscription changes;
     private final AppliedState.ChangeSubscription routeChanges;
     private final Semaphore clockWakeUps = new Semaphore(0);
@@ -70,7 +71,8 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         this.applied = applied;
         this.ids = ids;
         this.reports = new ReportQueue(managerId, reports, nanoTime, clockWakeUps::release);
-        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, refusals, nanoTime);
+        listeningClock = new ListeningClock(nanoTime);
+        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, refusals, listeningClock);
         clones = new CloneDetector(managerId, applied, routing.apply(this), reports);
         changes = applied.subscribe("dispatcher", _ -> true);
         routeChanges = applied.subscribe("routes", _ -> true);
@@ -207,7 +209,9 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         try {
             while (stopped.getCount() > 0) {
                 tick();
-                boolean _ = clockWakeUps.tryAcquire(timeUntilNextTick().toNanos(), TimeUnit.NANOSECONDS);
+                Duration interval = timeUntilNextTick();
+                listeningClock.expectTickWithin(interval);
+                boolean _ = clockWakeUps.tryAcquire(interval.toNanos(), TimeUnit.NANOSECONDS);
                 clockWakeUps.drainPermits();
             }
         } catch (InterruptedException e) {

@@ -284,7 +284,7 @@ final class SessionRegistry {
         return !leadership.leaderId().equals(leader);
     }
 
-    /** Returns the time until a session, present or future, may time out; zero without a leader. */
+    /** Returns the time until the timeouts must be checked again; zero without a leader. */
     Duration timeUntilNextTimeout() {
         if (leader.isEmpty()) {
             return Duration.ZERO;
@@ -294,7 +294,7 @@ final class SessionRegistry {
         return Duration.ofNanos(all.stream()
                 .mapToLong(session -> timing.silenceTimeoutNanos(state, session.phase())
                         - (now - session.lastActivityNanos()))
-                .reduce(timing.minSilenceTimeoutNanos(state), Math::min));
+                .reduce(timing.maxTickIntervalNanos(state), Math::min));
     }
 
     void close() {

@@ -2,6 +2,7 @@ package dev.mure.manager.api.dispatcher;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.ReconnectStorm;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 
@@ -21,20 +22,26 @@ final class SessionTiming {
     /** Returns how long an agent may be silent. */
     long silenceTimeoutNanos(ClusterState state, AgentSession.Phase phase) {
         return switch (phase) {
-            case OPENING -> OPENING_TIMEOUT_NANOS;
+            case OPENING -> OPENING_TIMEOUT_NANOS + ReconnectStorm.window(state).toNanos();
             case SERVING -> MAX_MISSED_HEARTBEATS * Durations.toNanos(heartbeatPeriod(state));
         };
     }
 
-    /** Returns the shortest silence timeout of any phase. */
-    long minSilenceTimeoutNanos(ClusterState state) {
-        return Math.min(OPENING_TIMEOUT_NANOS, silenceTimeoutNanos(state, AgentSession.Phase.SERVING));
+    /**
+     * Returns the longest time between two checks of the timeouts. It is shorter than any of them, and bounds the pause
+     * that the {@link ListeningClock} can miss.
+     */
+    long maxTickIntervalNanos(ClusterState state) {
+        return Math.min(OPENING_TIMEOUT_NANOS, Durations.toNanos(heartbeatPeriod(state)));
     }
 
-    /** Returns how long this manager may be without a leader before it sends its agents to other managers. */
+    /**
+     * Returns how long this manager may be without a leader before it sends its agents to other managers. In a large
+     * cluster that is longer, because a slow election would otherwise end every session.
+     */
     long leaderlessTimeoutNanos(ClusterState state) {
         Duration grace =
                 state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(DEFAULT_NODE_GRACE);
-        return Durations.toNanos(grace) / 3;
+        return Durations.toNanos(grace) / 3 + ReconnectStorm.window(state).toNanos();
     }
 }

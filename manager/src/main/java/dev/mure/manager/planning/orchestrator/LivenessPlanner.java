@@ -5,6 +5,7 @@ import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.ReconnectStorm;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
@@ -15,7 +16,6 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.Session;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -28,8 +28,7 @@ import java.util.stream.Stream;
  * without a leader. After a restore from a backup, previously connected agents get much longer. If the agent's host
  * closed the session instead of just going silent, the grace period is tripled.
  *
- * <p>No node is marked down during a reconnect storm, because the missing agents are probably queueing at overloaded
- * managers. Rescheduling their tasks would add load, which would cost more agents their sessions.
+ * <p>No node is marked down during a {@link ReconnectStorm}.
  */
 final class LivenessPlanner implements Planner {
 
@@ -39,12 +38,6 @@ final class LivenessPlanner implements Planner {
      * cause the very disruption that this avoids.
      */
     private static final long RESTART_GRACE_FACTOR = 3;
-    /** A reconnect storm has at least this many new sessions. Smaller clusters reconnect within the grace period. */
-    private static final int STORM_MIN_SESSIONS = 30;
-    /** How long a session counts as new. An overloaded leader may commit nothing for several seconds. */
-    private static final long STORM_WINDOW_MILLIS = 10_000;
-    /** Limits the delay, so that agents that reconnect over and over cannot hide dead hosts. */
-    private static final long MAX_STORM_DELAY_MILLIS = 60_000;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
@@ -54,7 +47,7 @@ final class LivenessPlanner implements Planner {
             if (isAwaited(node)) {
                 long deadline = deadlineMillis(state, node.getSession());
                 if (nowMillis < deadline) {
-                    plan.wakeAt(TimerKey.node(node.getId()), deadline);
+                    plan.wakeAt(TimerKey.session(node.getId()), deadline);
                 } else {
                     overdue.add(node);
                 }
@@ -70,35 +63,23 @@ final class LivenessPlanner implements Planner {
 
     /** Includes the awaited managers, because a change to any other node may end the storm that delays them. */
     private static List<Node> nodesToCheck(ClusterState state, Changes changed) {
-        Stream<Node> managers = changed.nodes().isEmpty() ? Stream.empty() : awaited(state).filter(Node::hasManager);
-        return Stream.concat(changed.nodesIn(state).stream(), managers).distinct().toList();
+        List<Node> nodes = changed.sessionNodesIn(state);
+        Stream<Node> managers = nodes.isEmpty() ? Stream.empty() : awaited(state).filter(Node::hasManager);
+        return Stream.concat(nodes.stream(), managers).distinct().toList();
     }
 
     private static void markDownAfterStorm(ClusterState state, List<Node> overdue, long nowMillis, Plan.Builder plan) {
-        long stormEnd = stormEndMillis(state);
+        long stormEnd = ReconnectStorm.endMillis(state, awaited(state).toList(),
+                node -> deadlineMillis(state, node.getSession()));
         for (Node node : overdue) {
-            long downAt = Math.min(stormEnd, deadlineMillis(state, node.getSession()) + MAX_STORM_DELAY_MILLIS);
+            long downAt =
+                    Math.min(stormEnd, deadlineMillis(state, node.getSession()) + ReconnectStorm.maxDelayMillis(state));
             if (nowMillis < downAt) {
-                plan.wakeAt(TimerKey.node(node.getId()), downAt);
+                plan.wakeAt(TimerKey.session(node.getId()), downAt);
             } else {
                 plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, node.getSession()));
             }
         }
-    }
-
-    /** Returns when the reconnect storm ends if no other agent reconnects; a past time if there is no storm. */
-    private static long stormEndMillis(ClusterState state) {
-        // Once all workers are back, a manager's missing agent is not queueing: its host's failure caused the storm.
-        if (awaited(state).allMatch(Node::hasManager)) {
-            return 0;
-        }
-        return state.nodes().stream()
-                .filter(Node::hasSession)
-                .map(node -> node.getSession().getOpenedClockMillis() + STORM_WINDOW_MILLIS)
-                .sorted(Comparator.reverseOrder())
-                .skip(STORM_MIN_SESSIONS - 1)
-                .findFirst()
-                .orElse(0L);
     }
 
     private static Stream<Node> awaited(ClusterState state) {
@@ -112,7 +93,9 @@ final class LivenessPlanner implements Planner {
     }
 
     private static long deadlineMillis(ClusterState state, Session session) {
-        long start = Math.max(graceStartMillis(state, session), leaderSinceMillis(state));
+        // Agents that found no leader have backed off for up to a window.
+        long start = Math.max(graceStartMillis(state, session),
+                leaderSinceMillis(state) + ReconnectStorm.window(state).toMillis());
         return Math.max(start + graceMillis(state, session), restoreDeadlineMillis(state, session));
     }
 

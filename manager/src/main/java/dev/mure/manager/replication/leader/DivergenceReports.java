@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The agents that were recently refused because of what they have applied: by this manager and, on the leader, by any.
@@ -27,14 +28,17 @@ public final class DivergenceReports {
 
     private final Map<String, Call> calls = new ConcurrentHashMap<>();
     private final IntSupplier managers;
+    private final Supplier<Duration> reconnectWindow;
     private final LongSupplier nanoTime;
     private final Semaphore news = new Semaphore(0);
 
     /**
      * @param managers the current number of managers
+     * @param reconnectWindow the longest that an agent backs off after a timeout or a round
      * @param nanoTime monotonic time in nanoseconds
      */
-    public DivergenceReports(IntSupplier managers, LongSupplier nanoTime) {
+    public DivergenceReports(IntSupplier managers, Supplier<Duration> reconnectWindow, LongSupplier nanoTime) {
+        this.reconnectWindow = reconnectWindow;
         this.managers = managers;
         this.nanoTime = nanoTime;
     }
@@ -65,7 +69,8 @@ public final class DivergenceReports {
     Deadline newCallTimeout() {
         // With more silent managers there is no leader, and so no release.
         int silent = (managers.getAsInt() - 1) / 2;
-        Duration gap = DELAY_PER_SILENT_MANAGER.multipliedBy(silent).plus(DELAY_PER_ROUND);
+        Duration gap = DELAY_PER_SILENT_MANAGER.multipliedBy(silent).plus(DELAY_PER_ROUND)
+                .plus(reconnectWindow.get().multipliedBy(2L * silent + 1));
         return Deadline.after(gap.compareTo(MIN_CALL_TIMEOUT) > 0 ? gap : MIN_CALL_TIMEOUT, nanoTime);
     }
 }

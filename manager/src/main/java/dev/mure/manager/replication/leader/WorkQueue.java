@@ -34,12 +34,14 @@ final class WorkQueue {
     private final TreeSet<String> services = new TreeSet<>();
     private final TreeSet<String> tasks = new TreeSet<>();
     private final TreeSet<String> objects = new TreeSet<>();
+    private final TreeSet<String> sessions = new TreeSet<>();
 
     void add(Changes changes) {
         nodes.addAll(changes.nodes());
         services.addAll(changes.services());
         tasks.addAll(changes.tasks());
         objects.addAll(changes.objects());
+        sessions.addAll(changes.sessions());
     }
 
     /** Sets timers, keeping the earliest for each object; a planner that is woken too early sets its timer again. */
@@ -63,7 +65,7 @@ final class WorkQueue {
     }
 
     boolean hasWork() {
-        return !nodes.isEmpty() || !services.isEmpty() || !tasks.isEmpty() || !objects.isEmpty();
+        return !nodes.isEmpty() || !services.isEmpty() || !tasks.isEmpty() || !objects.isEmpty() || !sessions.isEmpty();
     }
 
     /**
@@ -85,7 +87,8 @@ final class WorkQueue {
                 takeFirst(nodes, maxTasks, state::taskCountOnNode),
                 takeFirst(services, maxTasks, state::taskCountOfService),
                 takeFirst(tasks, maxTasks, _ -> 1),
-                takeFirst(objects, maxTasks, _ -> 1));
+                takeFirst(objects, maxTasks, _ -> 1),
+                takeFirst(sessions, maxTasks, _ -> 1));
     }
 
     private static SortedSet<String> takeFirst(NavigableSet<String> queue, int maxTasks,

@@ -110,7 +110,8 @@ public final class InMemoryManager implements AutoCloseable {
     public final FakeLeadership leadership = new FakeLeadership();
     public final FakeQuorum quorum = new FakeQuorum();
     public final FakeLeaveActions leaveActions;
-    public final DivergenceReports divergenceReports = new DivergenceReports(() -> 1, System::nanoTime);
+    public final DivergenceReports divergenceReports =
+            new DivergenceReports(() -> 1, () -> Duration.ZERO, System::nanoTime);
     public final PeerHistories histories;
     public final ByteString keyDigest;
     public final Set<String> voters = ConcurrentHashMap.newKeySet();

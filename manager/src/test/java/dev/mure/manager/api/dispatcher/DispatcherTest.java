@@ -401,13 +401,26 @@ class DispatcherTest extends DispatcherFixture {
     }
 
     @Test
-    void theClockSleepsUntilASessionMayTimeOut() throws Exception {
+    void repliesToHeartbeatsWithTheReconnectWindowOnRequest() throws Exception {
+        for (int i = 1; i < 155; i++) {
+            state.apply(Mutation.newBuilder().setPutNode(node("n" + i)).build());
+        }
+        try (FakeAgent agent =
+                new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n1").setWantsHeartbeatReplies(true))) {
+            agent.awaitWelcome();
+            agent.heartbeat();
+            assertThat(agent.next().getHeartbeatReply().getReconnectWindow().getSeconds()).isOne();
+        }
+    }
+
+    @Test
+    void theClockSleepsForAHeartbeatPeriodOrUntilASessionMayTimeOut() throws Exception {
         dispatcher.tick();
-        assertThat(dispatcher.timeUntilNextTick()).hasSeconds(3);
+        assertThat(dispatcher.timeUntilNextTick()).hasSeconds(1);
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.awaitWelcome();
-            advance(Duration.ofSeconds(1));
-            assertThat(dispatcher.timeUntilNextTick()).hasSeconds(2);
+            advance(Duration.ofMillis(2_600));
+            assertThat(dispatcher.timeUntilNextTick()).hasMillis(400);
             leadership.leader = Optional.empty();
             dispatcher.tick();
             assertThat(dispatcher.timeUntilNextTick()).hasMillis(100);

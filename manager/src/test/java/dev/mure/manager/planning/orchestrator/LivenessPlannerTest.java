@@ -97,10 +97,13 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
-    @ParameterizedTest(name = "{0} nodes lost, {1} others reconnected: down after {2} ms")
-    @CsvSource({"1, 29, 5000", "40, 0, 5000", "1, 30, 12000", "10, 30, 12000"})
-    void onlyAReconnectStormExtendsTheGracePeriod(int lost, int reconnected, long downAfterMillis) {
-        Scenario cluster = Scenario.nodes(40).advance(60_000);
+    /** The window of 155 nodes is one second. All sessions are on one manager. */
+    @ParameterizedTest(name = "of {0} nodes, {1} lost and {2} others reconnected: down after {3} ms")
+    @CsvSource({"155, 1, 29, 5000", "155, 40, 4, 5000", "155, 1, 30, 13000", "155, 40, 5, 13000", "155, 155, 0, 9000",
+        "30, 1, 29, 5000", "30, 30, 0, 5000"})
+    void onlyAStormOrALostManagerOfALargeClusterExtendsTheGracePeriod(int size, int lost, int reconnected,
+            long downAfterMillis) {
+        Scenario cluster = Scenario.nodes(size).advance(60_000);
         nodes(1, lost + reconnected).forEach(cluster::sessionLost);
         cluster.advance(2_000);
         nodes(lost + 1, lost + reconnected).forEach(cluster::nodeUp);
@@ -108,17 +111,23 @@ class LivenessPlannerTest {
         assertThat(countDown(cluster.advance(1))).isEqualTo(lost);
     }
 
+    @Test
+    void aNewLeaderWaitsForAgentsThatHaveBackedOff() {
+        Scenario cluster = Scenario.nodes(155).advance(60_000).sessionLost("n1").leaderChange();
+        assertThat(countDown(cluster.advance(5_999))).isZero();
+        assertThat(countDown(cluster.advance(1))).isOne();
+    }
+
     @ParameterizedTest(name = "last worker back after {0} ms: down after {1} ms")
-    @CsvSource({"3000, 5000", "8000, 8000"})
-    void aDeadManagerHostWaitsOnlyUntilAllWorkersAreBack(long lastBackMillis, long downAfterMillis) {
-        Scenario cluster = Scenario.nodes(40).commit(managerRole("n1")).advance(60_000);
-        nodes(1, 40).forEach(cluster::sessionLost);
-        nodes(2, 39).forEach(cluster::nodeUp);
-        assertThat(countDown(cluster.advance(lastBackMillis))).isZero();
+    @CsvSource({"3000, 6000", "8000, 9000"})
+    void aDeadManagerHostWaitsOnlyAWindowAfterAllWorkersAreBack(long lastBackMillis, long downAfterMillis) {
+        Scenario cluster = Scenario.nodes(155).commit(managerRole("n1")).advance(60_000);
+        nodes(1, 155).forEach(cluster::sessionLost);
+        nodes(2, 154).forEach(cluster::nodeUp);
+        cluster.advance(lastBackMillis).nodeUp("n155");
 
-        cluster.nodeUp("n40").advance(downAfterMillis - lastBackMillis);
-
-        assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+        assertThat(countDown(cluster.advance(downAfterMillis - lastBackMillis - 1))).isZero();
+        assertThat(stateOf(cluster.advance(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(countDown(cluster)).isOne();
     }
 
@@ -135,10 +144,10 @@ class LivenessPlannerTest {
     }
 
     @Test
-    void anEndlessReconnectStormAddsAtMostAMinute() {
-        Scenario cluster = Scenario.nodes(40).advance(60_000);
+    void anEndlessReconnectStormCannotHideDeadHosts() {
+        Scenario cluster = Scenario.nodes(155).advance(60_000);
         nodes(1, 10).forEach(cluster::sessionLost);
-        for (int elapsed = 0; elapsed < 65_000; elapsed += 5_000) {
+        for (int elapsed = 0; elapsed < 95_000; elapsed += 5_000) {
             assertThat(countDown(cluster)).isZero();
             nodes(11, 40).forEach(cluster::nodeUp);
             cluster.advance(5_000);

@@ -3,6 +3,7 @@ package dev.mure.manager.replication.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.v1.DivergenceReport;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +15,7 @@ class DivergenceReportsTest {
     @CsvSource({"1, 15", "2, 15", "3, 17", "4, 17", "5, 29", "7, 41"})
     void aCallCountsForAsLongAsSilentManagersCanDelayTheNext(int managers, long seconds) {
         AtomicLong nanos = new AtomicLong();
-        DivergenceReports reports = new DivergenceReports(() -> managers, nanos::get);
+        DivergenceReports reports = new DivergenceReports(() -> managers, () -> Duration.ZERO, nanos::get);
         reports.record(DivergenceReport.newBuilder().setNodeId("n1").build());
 
         nanos.set(TimeUnit.SECONDS.toNanos(seconds) - 1);

@@ -463,7 +463,7 @@ class LeaderLoopTest {
     private static Planner markNewNodesDown() {
         return (ClusterState state, Changes changed, long now) -> {
             Plan.Builder plan = new Plan.Builder();
-            changed.nodesIn(state).stream()
+            changed.sessionNodesIn(state).stream()
                     .filter(node -> node.getState() == NodeState.NODE_STATE_UNKNOWN)
                     .forEach(node -> plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, "new"));
             return plan.build();

@@ -59,8 +59,14 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
 
     /** Makes the kernel forward new connections even though a process is listening. */
     static final String BYPASS_LISTENERS = "flush chain inet " + TABLE + " listened\n";
-    /** Reverts {@link #BYPASS_LISTENERS}. */
-    static final String RESTORE_LISTENERS = "add rule inet " + TABLE + " listened " + ACCEPT_IF_LISTENING + "\n";
+    /**
+     * Reverts {@link #BYPASS_LISTENERS}. The agent's closed connections stay in TIME_WAIT, and would pass for a listener
+     * if a client reuses its port. They have no socket mark, and are ignored for as long as clients are held.
+     */
+    static final String RESTORE_LISTENERS = """
+            add rule inet %1$s listened socket mark >= 0 %2$s
+            add rule inet %1$s listened tcp dport != @held %2$s
+            """.formatted(TABLE, ACCEPT_IF_LISTENING);
 
     /**
      * The static chains, which take effect when no socket listens on a port. {@code arrived} runs after the host's own

@@ -8,6 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -27,6 +30,8 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
     /** Longer than clients need to complete a TCP handshake. */
     private static final Duration HANDSHAKE_DELAY = Duration.ofMillis(300);
+    /** A pass may wait for an engine that does not respond. */
+    private static final Duration LAST_PASS_TIMEOUT = Duration.ofSeconds(3);
 
     /** The hairpin interface, on which the agent must not listen. */
     public static final String HAIRPIN_INTERFACE = HairpinLink.DEVICE;
@@ -54,8 +59,9 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     private volatile Optional<PortFirewall> applied = Optional.empty();
     private long appliedNanos;
     private final AtomicInteger repairs = new AtomicInteger();
-    /** False if the kernel lacks a feature that forwarding requires. */
-    private boolean canForward = true;
+    /** True if the last attempt to install the forwarding rules failed. Each refresh makes another one. */
+    private boolean forwardingFailed;
+    private volatile boolean closing;
 
     /** Reports the connectivity of the mesh between nodes. */
     @FunctionalInterface
@@ -140,19 +146,22 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     }
 
     private void replace(PortFirewall desired) throws IOException, InterruptedException {
-        if (!canForward || desired.forwards().isEmpty()) {
-            run(desired.withoutForwards().render());
+        if (desired.forwards().isEmpty()) {
+            run(desired.render());
             return;
         }
         try {
             hairpin.create();
             dockerRule.ensure();
             run(desired.render());
+            forwardingFailed = false;
         } catch (IOException e) {
             run(desired.withoutForwards().render()); // If this fails too, forwarding was not the cause.
-            canForward = false;
-            log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
+            if (!forwardingFailed) {
+                log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
+            }
             log.debug("Kernel forwarding to tasks is unavailable", e);
+            forwardingFailed = true;
         }
     }
 
@@ -165,7 +174,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * all tables.
      */
     private boolean needsRefresh() {
-        return System.nanoTime() - appliedNanos >= REFRESH_INTERVAL.toNanos();
+        return closing || System.nanoTime() - appliedNanos >= REFRESH_INTERVAL.toNanos();
     }
 
     /** True if the table exists, even if an earlier agent created it. */
@@ -226,7 +235,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * closing a listener resets those that have not been accepted yet.
      */
     public void closePorts(ListenerCloser closer) throws InterruptedException {
-        reconciler.close();
+        runLastPass();
         boolean bypassed = tryChange(PortFirewall.BYPASS_LISTENERS);
         try {
             if (bypassed) {
@@ -238,6 +247,21 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
             if (bypassed) {
                 boolean _ = tryChange(PortFirewall.RESTORE_LISTENERS);
             }
+        }
+    }
+
+    /** Brings the rules up to date, because they stay in effect until the next agent has its routes. */
+    private void runLastPass() throws InterruptedException {
+        if (closing) {
+            return; // The node has left, and its rules are gone.
+        }
+        closing = true;
+        try {
+            reconciler.nextPass().get(LAST_PASS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            log.warn("The rules for published ports may be outdated while no agent runs here");
+        } finally {
+            reconciler.close();
         }
     }
 
@@ -257,6 +281,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     /** Removes all rules from the host, after the node has left the swarm. */
     public void leave() throws InterruptedException {
         reconciler.close();
+        closing = true;
         try {
             if (supported && lock.tryAcquire()) {
                 if (exists()) {

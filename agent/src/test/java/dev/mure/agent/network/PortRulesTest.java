@@ -9,6 +9,7 @@ import dev.mure.v1.Mesh;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -16,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +41,11 @@ class PortRulesTest {
         host = lan.host(1);
         String _ = host.docker("network", "create", "--subnet", "10.9.1.0/24", "mine");
         host.runServer("task", "mine", TASK);
+    }
+
+    @AfterEach
+    void removeRules() throws InterruptedException {
+        rules().leave();
     }
 
     @AfterAll
@@ -86,6 +94,62 @@ class PortRulesTest {
         return new ProcessBuilder("nsenter", "-n", "-t", pid,
                 ProcessHandle.current().info().command().orElseThrow(),
                 "-cp", System.getProperty("java.class.path"), UdpEcho.class.getName(), "80").inheritIO().start();
+    }
+
+    @Test
+    void aStoppingAgentInstallsItsLatestRoutes() throws Exception {
+        try (PortRules rules = rules()) {
+            rules.applyRoutes(routes(port(8090)));
+            rules.closePorts(() -> {});
+        }
+        awaitResponse(8090, "10.9.1.1");
+    }
+
+    @Test
+    void forwardingRecoversFromAFailedCommand() throws Exception {
+        CommandRunner commands = HostCommandRunner.inNamespace(host.name());
+        CountDownLatch failed = new CountDownLatch(1);
+        CommandRunner failsOnce = new CommandRunner() {
+            @Override
+            public String run(String input, List<String> command) throws IOException, InterruptedException {
+                if (command.getFirst().equals("iptables") && failed.getCount() > 0) {
+                    failed.countDown();
+                    throw new IOException("Another app is currently holding the xtables lock");
+                }
+                return commands.run(input, command);
+            }
+
+            @Override
+            public boolean isInstalled(String program) {
+                return commands.isInstalled(program);
+            }
+        };
+        try (PortRules rules = new PortRules(failsOnce, host.nodeId(), () -> false, () -> LOCATOR)) {
+            rules.applyRoutes(routes(port(8091)));
+            rules.repair().get();
+            assertThat(failed.getCount()).isZero();
+            rules.closePorts(() -> {});
+        }
+        awaitResponse(8091, "10.9.1.1");
+    }
+
+    @Test
+    void aClientThatReusesItsPortIsForwardedDespiteTimeWait() throws Exception {
+        // Otherwise the client's reset would remove the socket, and its second SYN would be forwarded.
+        String _ = host.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/tcp_rfc1337");
+        Process listener = new ProcessBuilder("ip", "netns", "exec", host.name(), "perl", "-MIO::Socket::INET", "-e", """
+                $server = IO::Socket::INET->new(Listen => 1, LocalPort => 8092) or die;
+                $| = 1; print "\\n"; $client = $server->accept; <$client>; <$client>; print $client 'agent'""").start();
+        try (PortRules rules = rules()) {
+            assertThat(listener.getInputStream().read()).isNotNegative();
+            rules.applyRoutes(routes(port(8092)));
+            rules.repair().get();
+            assertThat(lan.requestFromPort(20_000, host.address(), 8092)).isEqualTo("agent");
+            rules.closePorts(listener::waitFor);
+        } finally {
+            listener.destroy();
+        }
+        assertThat(lan.requestFromPort(20_000, host.address(), 8092)).contains("task ");
     }
 
     @Test

@@ -144,6 +144,14 @@ final class TestLan {
         return TestHost.requestVia(List.of("ip", "netns", "exec", namespaces.getFirst()), address, port);
     }
 
+    /** Like {@link #requestFromOutside}, from a given port. Closes the connection after the server does. */
+    String requestFromPort(int sourcePort, String address, int port) throws IOException, InterruptedException {
+        return TestHost.run(List.of("ip", "netns", "exec", namespaces.getFirst(), "perl", "-MIO::Socket::INET", "-e", """
+                $s = IO::Socket::INET->new(LocalPort => shift, PeerAddr => shift, ReuseAddr => 1, Timeout => 10) or die $@;
+                print $s "GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n"; print <$s>""", Integer.toString(sourcePort),
+                address + ":" + port));
+    }
+
     /**
      * Sends a datagram from a host that is not a node. Returns the reply, or an empty string if none arrives within a
      * second.

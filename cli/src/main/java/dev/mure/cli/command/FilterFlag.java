@@ -1,5 +1,7 @@
 package dev.mure.cli.command;
 
+import java.util.function.Predicate;
+import dev.mure.v1.Label;
 import dev.mure.cli.process.CliUsageException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,5 +37,26 @@ public final class FilterFlag {
             }
         }
         return values;
+    }
+
+    /** Rejects the values of a key other than {@code true} and {@code false}. */
+    public void requireBoolean(String key) {
+        for (String value : valuesOf(key)) {
+            if (!value.equals("true") && !value.equals("false")) {
+                throw Flags.invalid("--filter " + key, value, "true or false");
+            }
+        }
+    }
+
+    /** True if the key has no value, or one that matches. */
+    public boolean allows(String key, Predicate<String> matches) {
+        List<String> values = valuesOf(key);
+        return values.isEmpty() || values.stream().anyMatch(matches);
+    }
+
+    /** True if the labels match every {@code label=KEY} and {@code label=KEY=VALUE}. */
+    public boolean allowsLabels(List<Label> labels) {
+        return valuesOf("label").stream().allMatch(filter -> labels.stream()
+                .anyMatch(label -> filter.equals(label.getKey()) || filter.equals(label.getKey() + '=' + label.getValue())));
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.cli.command;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import java.util.List;
 
 /** Declares and applies the flags that all list commands share. */
 public final class FormatFlags {
@@ -10,9 +11,14 @@ public final class FormatFlags {
 
     /** Adds {@code --filter}, {@code --format} and {@code --quiet}. */
     public static FlagSpecs declareForLists(FlagSpecs specs, String filters) {
+        return declareForLists(specs, filters, "Print only IDs.");
+    }
+
+    /** @param quietDescription the help text of {@code --quiet} */
+    public static FlagSpecs declareForLists(FlagSpecs specs, String filters, String quietDescription) {
         return declareForTables(
                 specs.list("-f", "--filter", "KEY=VALUE", "Filter by: " + filters + ". May be repeated."),
-                "Print only IDs.");
+                quietDescription);
     }
 
     /**
@@ -25,6 +31,17 @@ public final class FormatFlags {
                 .value("--format", "FORMAT",
                         "'table', 'table TEMPLATE', 'json' or a template such as '{{.ID}}'. Default: table.")
                 .flag("-q", "--quiet", quietDescription);
+    }
+
+    /** Prints only the ids with {@code --quiet}, unless there is a {@code --format}, and otherwise the listing. */
+    public static ExitCode print(Listing listing, List<String> ids, Invocation invocation) {
+        if (!invocation.flags().isSet("--quiet") || invocation.flags().value("--format") != null) {
+            return print(listing, invocation);
+        }
+        for (String id : ids) {
+            invocation.out().append(id).append('\n');
+        }
+        return ExitCode.OK;
     }
 
     /** Prints a listing in the format selected by {@code --format}. */

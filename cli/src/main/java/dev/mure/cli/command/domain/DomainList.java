@@ -38,12 +38,8 @@ final class DomainList implements Command {
                 .setConsistency(StaleReads.consistency(flags))
                 .build(), ListDomainsResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            response.getDomainsList().stream().map(view -> view.getDomain().getName()).distinct()
-                    .forEach(name -> invocation.out().append(name).append('\n'));
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(response.getDomainsList(), invocation.environment().time().now()), invocation);
+        return FormatFlags.print(listing(response.getDomainsList(), invocation.environment().time().now()),
+                response.getDomainsList().stream().map(view -> view.getDomain().getName()).distinct().toList(), invocation);
     }
 
     private static Listing listing(List<DomainView> views, Instant now) {

@@ -1,12 +1,12 @@
 package dev.mure.cli.command.file;
 
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.CreateFileResponse;
@@ -85,21 +85,11 @@ public record FileCommands(FileNoun noun) implements CommandGroup {
 
         @Override
         public ExitCode run(Invocation invocation) {
-            ExitCode exitCode = ExitCode.OK;
-            for (String file : invocation.flags().requireArguments(noun.argumentLabel())) {
-                try {
-                    invocation.client().call(RemoveFileRequest.newBuilder().setRequest(invocation.newRequestId(0))
-                            .setKind(noun.kind()).setFile(file).build(), RemoveFileResponse.getDefaultInstance());
-                    invocation.out().append(file).append('\n');
-                } catch (ControlApiException e) {
-                    if (e.exitCode() != ExitCode.FAILURE) {
-                        throw e;
-                    }
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
-            }
-            return exitCode;
+            return EachArgument.run(invocation, noun.argumentLabel(), file -> {
+                invocation.client().call(RemoveFileRequest.newBuilder().setRequest(invocation.newRequestId(0))
+                        .setKind(noun.kind()).setFile(file).build(), RemoveFileResponse.getDefaultInstance());
+                invocation.out().append(file).append('\n');
+            });
         }
     }
 }

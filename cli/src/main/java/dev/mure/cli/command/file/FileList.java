@@ -42,20 +42,15 @@ record FileList(FileNoun noun) implements Command {
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<FileView> files = new ArrayList<>();
         for (FileView file : response.getFilesList()) {
-            if (matchesPrefix(filters.valuesOf("id"), file.getId())
-                    && matchesPrefix(filters.valuesOf("name"), file.getName())
-                    && hasAllLabels(filters.valuesOf("label"), file.getLabelsList())) {
+            if (filters.allows("id", file.getId()::startsWith)
+                    && filters.allows("name", file.getName()::startsWith)
+                    && filters.allowsLabels(file.getLabelsList())) {
                 files.add(file);
             }
         }
         files.sort((left, right) -> NaturalOrder.compare(left.getName(), right.getName()));
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            for (FileView file : files) {
-                invocation.out().append(file.getId()).append('\n');
-            }
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(files, invocation.environment().time().now()), invocation);
+        return FormatFlags.print(listing(files, invocation.environment().time().now()),
+                files.stream().map(FileView::getId).toList(), invocation);
     }
 
     private Listing listing(List<FileView> files, Instant now) {
@@ -77,15 +72,5 @@ record FileList(FileNoun noun) implements Command {
             pairs.add(label.getKey() + '=' + label.getValue());
         }
         return String.join(",", pairs);
-    }
-
-    private static boolean matchesPrefix(List<String> prefixes, String text) {
-        return prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith);
-    }
-
-    private static boolean hasAllLabels(List<String> required, List<Label> labels) {
-        return required.stream().allMatch(text -> labels.stream()
-                .anyMatch(label -> text.equals(label.getKey())
-                        || text.equals(label.getKey() + '=' + label.getValue())));
     }
 }

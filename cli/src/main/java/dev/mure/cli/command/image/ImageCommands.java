@@ -1,10 +1,10 @@
 package dev.mure.cli.command.image;
 
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveImageRequest;
 import dev.mure.v1.RemoveImageResponse;
@@ -47,23 +47,13 @@ public final class ImageCommands implements CommandGroup {
 
         @Override
         public ExitCode run(Invocation invocation) {
-            ExitCode exitCode = ExitCode.OK;
-            for (String name : invocation.flags().requireArguments("NAME")) {
-                try {
-                    RemoveImageResponse response = invocation.client().call(
-                            RemoveImageRequest.newBuilder().setRequest(invocation.newRequestId(0)).setName(name)
-                                    .build(),
-                            RemoveImageResponse.getDefaultInstance());
-                    invocation.out().append(response.getName()).append('\n');
-                } catch (ControlApiException e) {
-                    if (e.exitCode() != ExitCode.FAILURE) {
-                        throw e;
-                    }
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
-            }
-            return exitCode;
+            return EachArgument.run(invocation, "NAME", name -> {
+                RemoveImageResponse response = invocation.client().call(
+                        RemoveImageRequest.newBuilder().setRequest(invocation.newRequestId(0)).setName(name)
+                                .build(),
+                        RemoveImageResponse.getDefaultInstance());
+                invocation.out().append(response.getName()).append('\n');
+            });
         }
     }
 }

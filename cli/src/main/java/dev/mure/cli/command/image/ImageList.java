@@ -21,7 +21,6 @@ import dev.mure.v1.ListImagesResponse;
 import dev.mure.v1.NamedObject;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Predicate;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure image ls}: prints one row for each version of a pushed image. */
@@ -30,9 +29,8 @@ final class ImageList implements Command {
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the pushed images, the newest version of a name first.",
-                "", "An older version is listed while a service runs it or can be rolled back to it.")
-                .list("-f", "--filter", "KEY=VALUE", "Filter by: dangling, name, node. May be repeated.");
-        return StaleReads.declare(FormatFlags.declareForTables(specs, "Print only names."))
+                "", "An older version is listed while a service runs it or can be rolled back to it.");
+        return StaleReads.declare(FormatFlags.declareForLists(specs, "dangling, name, node", "Print only names."))
                 .flag("--no-trunc", "Do not truncate digests.")
                 .aliases("list")
                 .build();
@@ -43,33 +41,20 @@ final class ImageList implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "dangling", "name", "node");
-        for (String dangling : filters.valuesOf("dangling")) {
-            if (!List.of("true", "false").contains(dangling)) {
-                throw Flags.invalid("--filter dangling", dangling, "true or false");
-            }
-        }
+        filters.requireBoolean("dangling");
         ListImagesResponse response = invocation.client().call(
                 ListImagesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                 ListImagesResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<ImageView> images = response.getImagesList().stream().filter(image -> matches(image, filters)).toList();
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            images.stream().map(image -> image.getImage().getName()).distinct()
-                    .forEach(name -> invocation.out().append(name).append('\n'));
-            return ExitCode.OK;
-        }
         return FormatFlags.print(listing(images, flags.isSet("--no-trunc"), invocation.environment().time().now()),
-                invocation);
+                images.stream().map(image -> image.getImage().getName()).distinct().toList(), invocation);
     }
 
     private static boolean matches(ImageView view, FilterFlag filters) {
-        return matchesAny(filters.valuesOf("dangling"), Boolean.toString(view.getServiceNamesCount() == 0)::equals)
-                && matchesAny(filters.valuesOf("name"), view.getImage().getName()::contains)
-                && matchesAny(filters.valuesOf("node"), view.getNodeNamesList()::contains);
-    }
-
-    private static boolean matchesAny(List<String> filter, Predicate<String> predicate) {
-        return filter.isEmpty() || filter.stream().anyMatch(predicate);
+        return filters.allows("dangling", Boolean.toString(view.getServiceNamesCount() == 0)::equals)
+                && filters.allows("name", view.getImage().getName()::contains)
+                && filters.allows("node", view.getNodeNamesList()::contains);
     }
 
     private static Listing listing(List<ImageView> images, boolean fullDigests, Instant now) {

@@ -18,7 +18,6 @@ import dev.mure.v1.ListNetworksResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NetworkView;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -42,11 +41,7 @@ final class NetworkList implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, FILTERS);
-        for (String dangling : filters.valuesOf("dangling")) {
-            if (!List.of("true", "false").contains(dangling)) {
-                throw Flags.invalid("--filter dangling", dangling, "true or false");
-            }
-        }
+        filters.requireBoolean("dangling");
         ListNetworksResponse response = invocation.client()
                 .call(ListNetworksRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                         ListNetworksResponse.getDefaultInstance());
@@ -57,27 +52,19 @@ final class NetworkList implements Command {
                         right.getNetwork().getName()))
                 .toList();
         boolean fullIds = flags.isSet("--no-trunc");
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            networks.forEach(network -> invocation.out().append(formatId(network.getNetwork(), fullIds)).append('\n'));
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(networks, fullIds), invocation);
+        return FormatFlags.print(listing(networks, fullIds),
+                networks.stream().map(network -> formatId(network.getNetwork(), fullIds)).toList(), invocation);
     }
 
     private static boolean matches(NetworkView view, FilterFlag filters) {
         NamedObject network = view.getNetwork();
-        return matchesAny(filters.valuesOf("dangling"), Boolean.toString(view.getServicesCount() == 0)::equals)
-                && matchesAny(filters.valuesOf("driver"), NetworkDocument.DRIVER::equals)
-                && matchesAny(filters.valuesOf("scope"), NetworkDocument.SCOPE::equals)
-                && matchesAny(filters.valuesOf("type"), "custom"::equals)
-                && matchesAny(filters.valuesOf("id"), network.getId()::contains)
-                && matchesAny(filters.valuesOf("name"), network.getName()::contains)
-                && filters.valuesOf("label").stream().allMatch(filter -> network.getLabelsList().stream()
-                        .anyMatch(label -> filter.equals(label.getKey()) || filter.equals(formatLabel(label))));
-    }
-
-    private static boolean matchesAny(List<String> filter, Predicate<String> predicate) {
-        return filter.isEmpty() || filter.stream().anyMatch(predicate);
+        return filters.allows("dangling", Boolean.toString(view.getServicesCount() == 0)::equals)
+                && filters.allows("driver", NetworkDocument.DRIVER::equals)
+                && filters.allows("scope", NetworkDocument.SCOPE::equals)
+                && filters.allows("type", "custom"::equals)
+                && filters.allows("id", network.getId()::contains)
+                && filters.allows("name", network.getName()::contains)
+                && filters.allowsLabels(network.getLabelsList());
     }
 
     private static Listing listing(List<NetworkView> networks, boolean fullIds) {

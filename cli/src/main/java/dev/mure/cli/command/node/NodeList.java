@@ -55,13 +55,8 @@ final class NodeList implements Command {
             }
         }
         nodes.sort((left, right) -> NaturalOrder.compare(left.getNode().getName(), right.getNode().getName()));
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            for (NodeView node : nodes) {
-                invocation.out().append(node.getNode().getId()).append('\n');
-            }
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(nodes, Listing.isTable(flags.value("--format"))), invocation);
+        return FormatFlags.print(listing(nodes, Listing.isTable(flags.value("--format"))),
+                nodes.stream().map(node -> node.getNode().getId()).toList(), invocation);
     }
 
     private static Listing listing(List<NodeView> nodes, boolean table) {

@@ -1,5 +1,6 @@
 package dev.mure.cli.command.notify;
 
+import dev.mure.cli.command.EachArgument;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
@@ -8,7 +9,6 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
@@ -105,23 +105,13 @@ public final class NotifyCommands implements CommandGroup {
 
         @Override
         public ExitCode run(Invocation invocation) {
-            ExitCode exitCode = ExitCode.OK;
-            for (String name : invocation.flags().requireArguments("NAME")) {
-                try {
-                    invocation.client().call(
-                            RemoveReceiverRequest.newBuilder().setRequest(invocation.newRequestId(0)).setName(name)
-                                    .build(),
-                            RemoveReceiverResponse.getDefaultInstance());
-                    invocation.out().append(name).append('\n');
-                } catch (ControlApiException e) {
-                    if (e.exitCode() != ExitCode.FAILURE) {
-                        throw e;
-                    }
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
-            }
-            return exitCode;
+            return EachArgument.run(invocation, "NAME", name -> {
+                invocation.client().call(
+                        RemoveReceiverRequest.newBuilder().setRequest(invocation.newRequestId(0)).setName(name)
+                                .build(),
+                        RemoveReceiverResponse.getDefaultInstance());
+                invocation.out().append(name).append('\n');
+            });
         }
     }
 

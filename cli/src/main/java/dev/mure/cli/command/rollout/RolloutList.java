@@ -29,9 +29,8 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutList implements Command {
     @Override
     public CommandSpec spec() {
-        FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the newest rollout of each service.").aliases("list")
-                .list("-f", "--filter", "KEY=VALUE", "Filter by: service, state. May be repeated.");
-        return StaleReads.declare(FormatFlags.declareForTables(specs, "Print only service names.")).build();
+        FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the newest rollout of each service.").aliases("list");
+        return StaleReads.declare(FormatFlags.declareForLists(specs, "service, state", "Print only service names.")).build();
     }
 
     @Override
@@ -51,13 +50,8 @@ final class RolloutList implements Command {
             }
         }
         rollouts.sort(BY_SERVICE);
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            for (RolloutView view : rollouts) {
-                invocation.out().append(view.getServiceName()).append('\n');
-            }
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(rollouts, invocation), invocation);
+        return FormatFlags.print(listing(rollouts, invocation),
+                rollouts.stream().map(RolloutView::getServiceName).toList(), invocation);
     }
 
     private static List<String> parseStates(FilterFlag filters) {

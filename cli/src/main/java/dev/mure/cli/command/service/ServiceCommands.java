@@ -1,11 +1,11 @@
 package dev.mure.cli.command.service;
 
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.access.ServiceLogs;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
@@ -53,23 +53,12 @@ public final class ServiceCommands implements CommandGroup {
 
         @Override
         public ExitCode run(Invocation invocation) {
-            List<String> services = invocation.flags().requireArguments("SERVICE");
-            ExitCode exitCode = ExitCode.OK;
-            for (String service : services) {
-                try {
-                    invocation.client()
-                            .call(RemoveServiceRequest.newBuilder().setRequest(invocation.newRequestId(0))
-                                    .setService(service).build(), RemoveServiceResponse.getDefaultInstance());
-                    invocation.out().append(service).append('\n');
-                } catch (ControlApiException e) {
-                    if (e.exitCode() != ExitCode.FAILURE) {
-                        throw e;
-                    }
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
-            }
-            return exitCode;
+            return EachArgument.run(invocation, "SERVICE", service -> {
+                invocation.client()
+                        .call(RemoveServiceRequest.newBuilder().setRequest(invocation.newRequestId(0))
+                                .setService(service).build(), RemoveServiceResponse.getDefaultInstance());
+                invocation.out().append(service).append('\n');
+            });
         }
     }
 }

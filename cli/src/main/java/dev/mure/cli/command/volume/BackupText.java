@@ -27,11 +27,7 @@ final class BackupText {
 
     private BackupText() {}
 
-    /** Returns the volume's backups; the default instance if it has neither backups nor a policy. */
-    static VolumeBackupsView read(Invocation invocation, String volume) {
-        return readVolume(invocation, volume).getBackups();
-    }
-
+    /** Returns the default instance if there is no such volume, and it has neither backups nor a policy. */
     static VolumeView readVolume(Invocation invocation, String volume) {
         ListVolumesResponse response = invocation.client().call(
                 ListVolumesRequest.newBuilder().addNames(volume).setWithBackupsOnly(true).build(),

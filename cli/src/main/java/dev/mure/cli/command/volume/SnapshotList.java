@@ -70,12 +70,8 @@ final class SnapshotList implements Command {
             repository.getSnapshotsList().forEach(snapshot -> rows.add(new Row(repository.getLocation(), snapshot)));
         }
         rows.sort(Comparator.comparing((Row row) -> ProtoTime.toInstant(row.snapshot.getTime())).reversed());
-        ExitCode exitCode = ExitCode.OK;
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            rows.forEach(row -> invocation.out().append(BackupPolicies.shortId(row.snapshot.getId())).append('\n'));
-        } else {
-            exitCode = FormatFlags.print(listing(rows, response.getNow()), invocation);
-        }
+        ExitCode exitCode = FormatFlags.print(listing(rows, response.getNow()),
+                rows.stream().map(row -> BackupPolicies.shortId(row.snapshot.getId())).toList(), invocation);
         for (RepositorySnapshots repository : response.getRepositoriesList()) {
             if (!repository.getError().isEmpty()) {
                 invocation.err().append("mure: cannot read the backups of " + request.getVolume() + " at "

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.volume;
 
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CancelVolumeMoveRequest;
 import dev.mure.v1.CancelVolumeMoveResponse;
@@ -78,21 +78,11 @@ public final class VolumeCommands implements CommandGroup {
 
         @Override
         public ExitCode run(Invocation invocation) {
-            ExitCode exitCode = ExitCode.OK;
-            for (String volume : invocation.flags().requireArguments("VOLUME")) {
-                try {
-                    invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
-                            .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
-                    invocation.out().append(volume).append('\n');
-                } catch (ControlApiException e) {
-                    if (e.exitCode() != ExitCode.FAILURE) {
-                        throw e;
-                    }
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
-            }
-            return exitCode;
+            return EachArgument.run(invocation, "VOLUME", volume -> {
+                invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
+                        .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
+                invocation.out().append(volume).append('\n');
+            });
         }
     }
 }

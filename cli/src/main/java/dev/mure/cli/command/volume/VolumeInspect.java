@@ -2,7 +2,6 @@ package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
-import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
@@ -26,12 +25,9 @@ final class VolumeInspect implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        Flags flags = invocation.flags();
-        List<String> names = flags.requireArguments("VOLUME");
-        ListVolumesResponse response = invocation.client().call(ListVolumesRequest.newBuilder()
-                .addAllNames(names).setWithBackupsOnly(true).setConsistency(StaleReads.consistency(flags)).build(),
-                ListVolumesResponse.getDefaultInstance());
-        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+        List<String> names = invocation.flags().requireArguments("VOLUME");
+        ListVolumesResponse response =
+                VolumeList.read(invocation, ListVolumesRequest.newBuilder().addAllNames(names).setWithBackupsOnly(true));
         List<Object> documents = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (String name : names) {

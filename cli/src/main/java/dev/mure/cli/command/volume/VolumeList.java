@@ -18,23 +18,20 @@ import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure volume ls}: prints one row for each volume and node that holds it. */
 final class VolumeList implements Command {
 
+    private static final String[] FILTERS = {"dangling", "driver", "label", "name", "node"};
+
     private record Row(VolumeView volume, VolumeNode node) {}
 
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(FormatFlags.declareForTables(
-                FlagSpecs.command("[OPTIONS]", "List node-local volumes.").list("-f", "--filter",
-                        "KEY=VALUE",
-                        "Filter by: dangling, driver, label, name, node. May be repeated."),
-                "Print only names."))
+        return StaleReads.declare(FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List node-local volumes."),
+                String.join(", ", FILTERS), "Print only names."))
                 .aliases("list")
                 .build();
     }
@@ -43,19 +40,11 @@ final class VolumeList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
-        FilterFlag filters = new FilterFlag(flags, "dangling", "driver", "label", "name", "node");
-        for (String dangling : filters.valuesOf("dangling")) {
-            if (!dangling.equals("true") && !dangling.equals("false")) {
-                throw Flags.invalid("--filter dangling", dangling, "true or false");
-            }
-        }
+        FilterFlag filters = new FilterFlag(flags, FILTERS);
+        filters.requireBoolean("dangling");
         // Scripts pass these lists to 'volume rm'.
         boolean showsBackupsOnly = !flags.isSet("--quiet") && filters.valuesOf("dangling").isEmpty();
-        ListVolumesResponse response = invocation.client()
-                .call(ListVolumesRequest.newBuilder().setWithBackupsOnly(showsBackupsOnly)
-                        .setConsistency(StaleReads.consistency(flags)).build(),
-                        ListVolumesResponse.getDefaultInstance());
-        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+        ListVolumesResponse response = read(invocation, ListVolumesRequest.newBuilder().setWithBackupsOnly(showsBackupsOnly));
         List<Row> rows = new ArrayList<>();
         for (VolumeView volume : response.getVolumesList()) {
             for (VolumeNode node : volume.getNodesCount() == 0
@@ -66,60 +55,26 @@ final class VolumeList implements Command {
                 }
             }
         }
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            Set<String> names = new LinkedHashSet<>();
-            for (Row row : rows) {
-                names.add(row.volume.getVolume().getName());
-            }
-            for (String name : names) {
-                invocation.out().append(name).append('\n');
-            }
-            return ExitCode.OK;
-        }
-        return FormatFlags.print(listing(rows, response.getNow()), invocation);
+        return FormatFlags.print(listing(rows, response.getNow()),
+                rows.stream().map(row -> row.volume.getVolume().getName()).distinct().toList(), invocation);
     }
 
+    /** Reads volumes for a command that has {@code --stale}. */
+    static ListVolumesResponse read(Invocation invocation, ListVolumesRequest.Builder request) {
+        ListVolumesResponse response = invocation.client().call(
+                request.setConsistency(StaleReads.consistency(invocation.flags())).build(),
+                ListVolumesResponse.getDefaultInstance());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+        return response;
+    }
+
+    /** Names match by substring, as in Docker. */
     private static boolean matches(VolumeView volume, VolumeNode node, FilterFlag filters) {
-        return matchesAny(filters.valuesOf("dangling"), node.getUsersCount() == 0 ? "true" : "false")
-                && matchesAny(filters.valuesOf("driver"), VolumeDocument.DRIVER)
-                && matchesAny(filters.valuesOf("node"), node.getName(), node.getId())
-                && matchesName(filters.valuesOf("name"), volume.getVolume().getName())
-                && hasLabels(filters.valuesOf("label"), volume.getVolume().getLabelsList());
-    }
-
-    private static boolean matchesAny(List<String> filterValues, String... values) {
-        if (filterValues.isEmpty()) {
-            return true;
-        }
-        for (String value : values) {
-            if (filterValues.contains(value)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Matches substrings, as Docker does. */
-    private static boolean matchesName(List<String> filterValues, String name) {
-        for (String part : filterValues) {
-            if (name.contains(part)) {
-                return true;
-            }
-        }
-        return filterValues.isEmpty();
-    }
-
-    private static boolean hasLabels(List<String> filterValues, List<Label> labels) {
-        for (String text : filterValues) {
-            boolean found = false;
-            for (Label label : labels) {
-                found |= text.equals(label.getKey()) || text.equals(label.getKey() + "=" + label.getValue());
-            }
-            if (!found) {
-                return false;
-            }
-        }
-        return true;
+        return filters.allows("dangling", Boolean.toString(node.getUsersCount() == 0)::equals)
+                && filters.allows("driver", VolumeDocument.DRIVER::equals)
+                && filters.allows("node", List.of(node.getName(), node.getId())::contains)
+                && filters.allows("name", volume.getVolume().getName()::contains)
+                && filters.allowsLabels(volume.getVolume().getLabelsList());
     }
 
     private static Listing listing(List<Row> rows, Timestamp now) {

@@ -1,13 +1,12 @@
 package dev.mure.cli.command.volume;
 
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveVolumeBackupsRequest;
 import dev.mure.v1.RemoveVolumeBackupsResponse;
 import dev.mure.v1.RemoveVolumeRequest;
@@ -41,34 +40,22 @@ final class VolumeRemove implements Command {
         if (flags.isSet("--backups") && flags.isSet("--outdated")) {
             throw new CliUsageException("--backups can't be used with --outdated");
         }
-        ExitCode exitCode = ExitCode.OK;
-        for (String volume : flags.requireArguments("VOLUME")) {
-            try {
-                if (flags.isSet("--backups")) {
-                    removeBackups(invocation, volume);
-                    continue;
-                }
-                RemoveVolumeResponse response = invocation.client().call(RemoveVolumeRequest.newBuilder()
-                        .setRequest(invocation.newRequestId(0)).setName(volume).setOutdated(flags.isSet("--outdated"))
-                        .build(),
-                        RemoveVolumeResponse.getDefaultInstance());
-                invocation.out().append(volume).append('\n');
-                if (response.getAwaitedNodesCount() > 0) {
-                    invocation.err().append("mure: ").append(volume).append(" remains on ")
-                            .append(String.join(", ", response.getAwaitedNodesList()))
-                            .append(" (down), and will be deleted once the node is back\n");
-                }
-            } catch (ControlApiException e) {
-                if (e.exitCode() != ExitCode.FAILURE) {
-                    throw e;
-                }
-                if (e.code() != Code.NOT_FOUND || !flags.isSet("--force")) {
-                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
-                    exitCode = ExitCode.FAILURE;
-                }
+        return EachArgument.run(invocation, "VOLUME", flags.isSet("--force"), volume -> {
+            if (flags.isSet("--backups")) {
+                removeBackups(invocation, volume);
+                return;
             }
-        }
-        return exitCode;
+            RemoveVolumeResponse response = invocation.client().call(RemoveVolumeRequest.newBuilder()
+                    .setRequest(invocation.newRequestId(0)).setName(volume).setOutdated(flags.isSet("--outdated"))
+                    .build(),
+                    RemoveVolumeResponse.getDefaultInstance());
+            invocation.out().append(volume).append('\n');
+            if (response.getAwaitedNodesCount() > 0) {
+                invocation.err().append("mure: ").append(volume).append(" remains on ")
+                        .append(String.join(", ", response.getAwaitedNodesList()))
+                        .append(" (down), and will be deleted once the node is back\n");
+            }
+        });
     }
 
     private static void removeBackups(Invocation invocation, String volume) {

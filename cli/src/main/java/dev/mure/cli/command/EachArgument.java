@@ -1,0 +1,36 @@
+package dev.mure.cli.command;
+
+import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Runs a command such as {@code rm} for each of its arguments, and continues if the managers reject one. */
+public final class EachArgument {
+    private EachArgument() {}
+
+    /** @param label the name of the arguments in the usage line */
+    public static ExitCode run(Invocation invocation, String label, Consumer<String> action) {
+        return run(invocation, label, false, action);
+    }
+
+    /** @param ignoreMissing true if an object that does not exist is no failure */
+    public static ExitCode run(Invocation invocation, String label, boolean ignoreMissing, Consumer<String> action) {
+        ExitCode exitCode = ExitCode.OK;
+        for (String argument : invocation.flags().requireArguments(label)) {
+            try {
+                action.accept(argument);
+            } catch (ControlApiException e) {
+                if (e.exitCode() != ExitCode.FAILURE) {
+                    throw e;
+                }
+                if (e.code() != Code.NOT_FOUND || !ignoreMissing) {
+                    invocation.warn(List.of(String.valueOf(e.getMessage())));
+                    exitCode = ExitCode.FAILURE;
+                }
+            }
+        }
+        return exitCode;
+    }
+}

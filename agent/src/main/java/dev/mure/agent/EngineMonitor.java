@@ -65,7 +65,7 @@ final class EngineMonitor implements AutoCloseable {
                 Thread.sleep(pollInterval);
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped polling the engine");
         }
     }
 

@@ -96,7 +96,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
                 networks.awaitMembershipChange(MEMBERSHIP_POLL_INTERVAL);
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped watching the network membership");
         }
     }
 

@@ -81,7 +81,7 @@ public final class ImageCleanup implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped removing unused images");
         }
     }
 

@@ -75,7 +75,7 @@ final class ReconcileLoop implements AutoCloseable {
                 recordResult(error);
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped the loop {}", thread.getName());
         }
     }
 

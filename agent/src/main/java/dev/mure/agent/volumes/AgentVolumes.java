@@ -99,7 +99,7 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
                 Thread.sleep(RESUME_BACKOFF.delay(failures));
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped resuming paused containers");
         }
     }
 

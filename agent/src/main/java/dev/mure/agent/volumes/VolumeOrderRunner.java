@@ -255,7 +255,7 @@ final class VolumeOrderRunner {
                 failures = cleanUp(failures >= ATTEMPTS_BEFORE_FORCE) ? 0 : failures + 1;
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped deleting unused mirrors");
         }
     }
 

@@ -58,7 +58,7 @@ final class CopyReconciler {
                 wakeUps.drainPermits();
             }
         } catch (InterruptedException e) {
-            log.debug("Ended");
+            log.debug("Stopped reconciling the copies of images");
         }
     }
 

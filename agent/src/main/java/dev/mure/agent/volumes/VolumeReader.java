@@ -42,14 +42,11 @@ final class VolumeReader {
             "--zc=lz4", "--blocking-io", "--info=progress2", "--no-human-readable", "--no-motd", REMOTE_SHELL);
     private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../mure-changed", "--from0", "--existing",
             "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
-    /** Lists what an update in place cannot correct. The paths lead through no symbolic link. */
-    private static final List<String> FIND_DELETABLE =
-            List.of("find", ".", "-xdev", "-mindepth", "1", "(", "-type", "d",
-                    "-o", "-type", "f", "-links", "+1", ")", "-fprint0", "../mure-deletable");
     /**
      * Splits the source's list into changed files and directories with their inodes. Then deletes what must be copied
      * again: changed files with several names, whose link the source may have broken, and directories that others have
-     * replaced, because a rename changes no time of the files within.
+     * replaced, because a rename changes no time of the files within. It looks only at those paths, not at the whole
+     * mirror, and skips any that leaves the mirror or leads through a symbolic link.
      */
     private static final String DELETE_SUSPECTS = """
             cd ..
@@ -59,11 +56,17 @@ final class VolumeReader {
             : >>mure-directories
             comm -z13 mure-directories mure-directories.new >mure-listed
             sed -z 's/^[0-9]* //' mure-changed mure-listed >mure-suspects
-            sort -zu -o mure-suspects mure-suspects
-            sort -zu -o mure-deletable mure-deletable
-            comm -z12 mure-suspects mure-deletable >mure-listed
-            (cd "$OLDPWD" && xargs -0r rm -rf --one-file-system -- <../mure-listed)
-            mv mure-directories.new mure-directories
+            cd "$OLDPWD"
+            xargs -0r sh -ec 'for path; do
+                case $path/ in */../*) continue ;; ./?*) ;; *) continue ;; esac
+                parent=$path
+                while [ "$parent" != . ] && [ ! -L "$parent" ]; do parent=${parent%/*}; done
+                if [ "$parent" = . ] && [ -e "$path" ]; then printf "%s\\0" "$path"; fi
+            done' sh <../mure-suspects >../mure-listed
+            xargs -0r sh -c 'find "$@" -maxdepth 0 "(" -type d -o -type f -links +1 ")" -print0' sh \\
+                <../mure-listed >../mure-deletable
+            xargs -0r rm -rf --one-file-system -- <../mure-deletable
+            mv ../mure-directories.new ../mure-directories
             """;
     private static final Pattern PROGRESS = Pattern.compile(" *([0-9]{1,18}) +[0-9]+% .*");
     private static final int FILES_VANISHED = 24;
@@ -131,8 +134,8 @@ final class VolumeReader {
                     live ? List.of("--delete", "--sparse", "--ignore-existing") : List.of("--delete", "--sparse"),
                     started.getChanging());
             channel.send(VolumeFrame.newBuilder().setFinish(true));
+            mirror.endWriting(); // Meanwhile, the source checks that nothing has written to the volume.
             Duration pause = ProtoTime.toDuration(channel.receive(VolumeFrame.KindCase.FINISHED).getFinished());
-            mirror.endWriting();
             if (live && listComplete) {
                 mirror.setMark(started.getMark());
             }
@@ -145,13 +148,11 @@ final class VolumeReader {
     private boolean updateChangedFiles(VolumeChannel channel, boolean changing)
             throws IOException, InterruptedException {
         int exitCode;
-        try (ToolProcess findDeletable = ToolProcess.start(mirror.data(), FIND_DELETABLE);
-                OutputStream list = Files.newOutputStream(mirror.data().resolveSibling("mure-listed"))) {
+        try (OutputStream list = Files.newOutputStream(mirror.data().resolveSibling("mure-listed"))) {
             exitCode = channel.receiveOutput(list);
-            if (exitCode != 0 && !changing) {
-                throw VolumeException.retryable("node " + source.getNodeName() + " cannot list the changed files");
-            }
-            findDeletable.requireSuccess();
+        }
+        if (exitCode != 0 && !changing) {
+            throw VolumeException.retryable("node " + source.getNodeName() + " cannot list the changed files");
         }
         ToolProcess.run(mirror.data(), "sh", "-ec", DELETE_SUSPECTS);
         if (Files.size(mirror.data().resolveSibling("mure-changed")) > 0) {

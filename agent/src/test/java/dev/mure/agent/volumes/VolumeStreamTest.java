@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.traffic.tunnel.TunnelStream;
 import dev.mure.v1.VolumeFrame;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumePassRequest;
+import dev.mure.v1.VolumePassStarted;
 import dev.mure.v1.VolumeResult;
 import dev.mure.v1.VolumeStreamRequest;
 import dev.mure.v1.VolumeSupport;
@@ -135,6 +137,36 @@ class VolumeStreamTest extends VolumeTestBase {
 
         assertThat(result.getError()).isEqualTo("lost the connection to node source: no response within 300ms");
         assertThat(result.getRetryable()).isTrue();
+    }
+
+    @Test
+    void aSourcesListDeletesNothingOutsideTheMirror() throws Exception {
+        AgentNode source = node("source");
+        AgentNode target = node("target");
+        Path outside = Files.createDirectories(directory.resolve("outside/sub"));
+        source.fill("mkdir replaced; ln -s " + outside.getParent() + " link");
+        source.apply(serve(target));
+        target.succeed(pull(source, false));
+        Path relative = target.mirror().relativize(outside);
+        String list = String.join("\0", "1 " + outside, "1 " + relative, "1 ./" + relative, "1 ./link/", "1 ./link/sub",
+                "1 ./replaced", "");
+        source.tunnel.proxy.acceptVolumeStreams((_, _, stream) -> {
+            var _ = ToolProcess.background(() -> {
+                try (VolumeChannel channel = new VolumeChannel(stream, "target", TIMEOUT)) {
+                    channel.receive(VolumeFrame.KindCase.PASS);
+                    channel.send(VolumeFrame.newBuilder().setStarted(VolumePassStarted.getDefaultInstance()));
+                    channel.send(VolumeFrame.newBuilder().setData(ByteString.copyFromUtf8(list)));
+                    channel.send(VolumeFrame.newBuilder().setExitCode(0));
+                    return channel.receive(VolumeFrame.KindCase.RSYNC);
+                }
+            });
+            return Optional.empty();
+        });
+
+        assertThat(target.execute(pull(source, false)).getError()).startsWith("lost the connection");
+
+        assertThat(target.mirror().resolve("replaced")).doesNotExist();
+        assertThat(outside).isDirectory();
     }
 
     @Test

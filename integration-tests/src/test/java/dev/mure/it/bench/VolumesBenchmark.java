@@ -14,7 +14,9 @@ import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +30,7 @@ final class VolumesBenchmark implements Benchmark {
 
     private static final Duration TIMEOUT = Duration.ofHours(1);
     private static final String VOLUME = "dbdata";
+    private static final String FILES = "files";
     private static final int FILES_PER_DIRECTORY = 1000;
     private static final int FILE_BYTES = 4000;
     private static final int MEMORY_FACTOR = 10;
@@ -71,20 +74,32 @@ final class VolumesBenchmark implements Benchmark {
     }
 
     @Override
+    public List<String> flags() {
+        return List.of("--no-backups");
+    }
+
+    @Override
     public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int rounds = options.number("--rounds", 3);
         int files = options.number("--files", 100_000);
         String only = options.choice("--only", "all", "database", "files", "memory");
+        boolean backups = !options.has("--no-backups");
         JsonObject json = new JsonObject();
         if (only.equals("all") || only.equals("database")) {
             try (Setup setup = new Setup(Postgres.ONE_GIGABYTE)) {
-                measureOutages(setup, rounds, json, "database_");
+                measureMoves(setup, rounds, json, "database_");
+                if (backups) {
+                    measurePauses(setup, rounds, json, "database_");
+                }
             }
         }
         if (only.equals("all") || only.equals("files")) {
             try (Setup setup = new Setup(1)) {
                 setup.addFiles(0, files);
-                measureOutages(setup, rounds, json, "files_");
+                measureMoves(setup, rounds, json, "files_");
+                if (backups) {
+                    measurePauses(setup, rounds, json, "files_");
+                }
             }
         }
         if (only.equals("all") || only.equals("memory")) {
@@ -95,7 +110,7 @@ final class VolumesBenchmark implements Benchmark {
         return json;
     }
 
-    private static void measureOutages(Setup setup, int rounds, JsonObject json, String prefix) {
+    private static void measureMoves(Setup setup, int rounds, JsonObject json, String prefix) throws IOException {
         Measurements mure = new Measurements();
         Measurements byHand = new Measurements();
         Measurements ratios = new Measurements();
@@ -107,6 +122,12 @@ final class VolumesBenchmark implements Benchmark {
             byHand.add(movedByHand);
             ratios.addRatio(moved, movedByHand);
         }
+        mure.describe(json, prefix + "downtime_");
+        byHand.describe(json, prefix + "by_hand_");
+        json.addProperty(prefix + "downtime_ratio", Measurements.rounded(ratios.median()));
+    }
+
+    private static void measurePauses(Setup setup, int rounds, JsonObject json, String prefix) {
         Measurements pauses = new Measurements();
         setup.type("mure volume update --backup-to cluster --backup-max-pause 1m " + VOLUME);
         for (int round = 0; round < rounds; round++) {
@@ -114,9 +135,6 @@ final class VolumesBenchmark implements Benchmark {
             BenchMain.progress(prefix + "pause: " + pause.toMillis() + " ms");
             pauses.add(pause);
         }
-        mure.describe(json, prefix + "downtime_");
-        byHand.describe(json, prefix + "by_hand_");
-        json.addProperty(prefix + "downtime_ratio", Measurements.rounded(ratios.median()));
         pauses.describe(json, prefix + "pause_");
     }
 
@@ -145,6 +163,8 @@ final class VolumesBenchmark implements Benchmark {
         private final ClusterHarness cluster;
         private final MureCli mure;
         private String holder;
+        /** Copies of the small files, newest last. Deleting one file after another takes longer than copying them. */
+        private final List<Path> discarded = new ArrayList<>();
 
         Setup(int scale) {
             engines.values().forEach(engine -> HostImages.createPostgres(engine.api()));
@@ -169,36 +189,55 @@ final class VolumesBenchmark implements Benchmark {
             SplittableRandom random = new SplittableRandom(from);
             byte[] content = new byte[FILE_BYTES];
             for (int i = from; i < to; i++) {
-                Path directory = engine(holder).volumePath(VOLUME).resolve("files/" + i / FILES_PER_DIRECTORY);
+                Path directory = engine(holder).volumePath(VOLUME).resolve(FILES + "/" + i / FILES_PER_DIRECTORY);
+                if (i == from || i % FILES_PER_DIRECTORY == 0) {
+                    Files.createDirectories(directory);
+                }
                 random.nextBytes(content);
                 System.arraycopy(content, 0, content, FILE_BYTES / 2, FILE_BYTES / 2);
-                Files.write(Files.createDirectories(directory).resolve(Integer.toString(i)), content);
+                Files.write(directory.resolve(Integer.toString(i)), content);
             }
         }
 
-        Duration move() {
+        Duration move() throws IOException {
             Duration outage = outageDuring(mure, "mure volume move " + VOLUME + " " + otherNode());
             Path outdated = engine(holder).volumePath(VOLUME);
             holder = otherNode();
+            discardFiles(outdated);
             type("mure volume rm --outdated " + VOLUME);
             CommandWaits.awaiting("the outdated copy is gone").atMost(TIMEOUT)
                     .until(() -> !Files.exists(outdated.getParent()));
             return outage;
         }
 
-        /** Stops the service, and moves a copy of its volume with a container that Mure does not know. */
-        Duration moveByHand() {
+        private void discardFiles(Path volume) throws IOException {
+            if (Files.exists(volume.resolve(FILES))) {
+                // The engine's data directory is a mount point, which a rename cannot leave.
+                Path parent = Files.createTempDirectory(volume.resolve("../../..").normalize(), "discarded");
+                discarded.add(Files.move(volume.resolve(FILES), parent.resolve(FILES), StandardCopyOption.ATOMIC_MOVE));
+            }
+        }
+
+        /**
+         * Stops the service, and moves a copy of its volume with a container that Mure does not know. The target starts
+         * with the small files of an earlier copy, which shortens only the first pass.
+         */
+        Duration moveByHand() throws IOException {
             DockerEngine source = engine(holder);
             DockerEngine target = engine(otherNode());
             type("mure service scale db=0");
             type(createContainer(source, VOLUME) + " && " + createContainer(target, "by-hand") + " && "
                     + docker(source) + " start by-hand");
             postgres.awaitReady();
+            if (!discarded.isEmpty()) {
+                Files.move(discarded.removeLast(), target.volumePath("by-hand").resolve(FILES));
+            }
             Duration outage = outageDuring(mure.with("WORK", cluster.directory().toString())
                     .with("SOURCE", source.volumePath(VOLUME).toString())
                     .with("TARGET", target.volumePath("by-hand").toString())
                     .with("SOURCE_ENGINE", "unix://" + source.socket())
                     .with("TARGET_ENGINE", "unix://" + target.socket()), MOVE_BY_HAND);
+            discardFiles(target.volumePath("by-hand"));
             type(docker(source) + " rm by-hand && " + docker(target) + " rm --force by-hand && " + docker(target)
                     + " volume rm by-hand && mure service scale db=1");
             postgres.awaitReady();
@@ -227,9 +266,17 @@ final class VolumesBenchmark implements Benchmark {
         }
 
         @Override
-        public void close() {
-            cluster.close();
-            engines.values().forEach(DockerEngine::close);
+        public void close() throws IOException {
+            try {
+                discardFiles(engine(holder).volumePath(VOLUME));
+                for (Path files : discarded) {
+                    mure.with("FILES", files.toString()).startTyping("cd \"$FILES\" && ls | xargs -r -n 1 -P 32 rm -r")
+                            .await(TIMEOUT).succeeded();
+                }
+            } finally {
+                cluster.close();
+                engines.values().forEach(DockerEngine::close);
+            }
         }
     }
 }

@@ -45,6 +45,7 @@ final class ToolProcess implements AutoCloseable {
 
     private final Process process;
     private final Future<List<String>> messages;
+    private volatile boolean closed;
 
     /** A condition that is checked repeatedly while a program runs. */
     @FunctionalInterface
@@ -169,6 +170,10 @@ final class ToolProcess implements AutoCloseable {
         return process.waitFor();
     }
 
+    boolean isClosed() {
+        return closed;
+    }
+
     void requireSuccess() throws IOException, InterruptedException {
         if (waitFor() != 0) {
             throw VolumeException.retryable(firstMessage());
@@ -188,6 +193,7 @@ final class ToolProcess implements AutoCloseable {
     /** Returns when the program is gone, so that the next order finds no writer. */
     @Override
     public void close() {
+        closed = true;
         List<ProcessHandle> children = process.isAlive() ? process.descendants().toList() : List.of();
         process.toHandle().destroy();
         children.forEach(ProcessHandle::destroyForcibly); // The shell may not have set its trap yet.

@@ -122,7 +122,10 @@ final class VolumeChannel implements AutoCloseable {
                 send(VolumeFrame.newBuilder().setData(ByteString.copyFrom(buffer, 0, count)));
             }
             int code = tool.waitFor();
-            send(VolumeFrame.newBuilder().setExitCode(code));
+            // The exit code of a program that this agent has killed could overtake the reason for that.
+            if (!tool.isClosed()) {
+                send(VolumeFrame.newBuilder().setExitCode(code));
+            }
             return code;
         });
     }

@@ -40,6 +40,8 @@ final class VolumeReader {
     private static final String REMOTE_SHELL = "--rsh=sh -c 'exec 5<&0 2>&-; cat <&5 >&4 & exec cat <&3 4>&- 5<&-' sh";
     private static final List<String> COMMON_OPTIONS = List.of("-aHAXx", "--numeric-ids", "--modify-window=-1", "-z",
             "--zc=lz4", "--blocking-io", "--info=progress2", "--no-human-readable", "--no-motd", REMOTE_SHELL);
+    /** Also copies ACLs as attributes: {@code -A} alone can empty the group entry when a special mode bit changes. */
+    private static final List<String> XATTR_FILTER = List.of("--filter=+x system.posix_acl_*", "--filter=-x system.*");
     private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../mure-changed", "--from0", "--existing",
             "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
     /**
@@ -165,6 +167,7 @@ final class VolumeReader {
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(RSYNC);
         command.addAll(COMMON_OPTIONS);
+        command.addAll(XATTR_FILTER);
         command.addAll(options);
         command.addAll(List.of("source::volume/", "."));
         long before = changedBytes;

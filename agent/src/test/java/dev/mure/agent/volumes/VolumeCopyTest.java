@@ -98,6 +98,15 @@ class VolumeCopyTest extends VolumeTestBase {
     }
 
     @Test
+    void keepsTheGroupEntryOfAnAclWhenSpecialBitsChange() throws Exception {
+        Path data = source.fill("mkdir d e; touch f g; chmod 6750 e f g; setfacl -m u:77:r d e f g");
+        target.succeed(pull(source, false));
+        sh(data, "chmod +t d; chmod ug-s e f g; echo one > g; mkdir -m 1750 new; setfacl -m u:77:r new");
+
+        finishAndCompare(data);
+    }
+
+    @Test
     void copiesADirectoryAgainIfAnotherHasTakenItsPlace() throws Exception {
         Path data = source.fill("for d in current next kept; do mkdir -p $d/sub; echo $d | md5sum > $d/sub/file;"
                 + " touch -d @1 $d/sub/file; done");

@@ -121,8 +121,10 @@ class VolumeCopyTest extends VolumeTestBase {
 
     @Test
     void breaksHardLinksWhateverTheirNames() throws Exception {
-        String names = "for name in \"$(printf 'new\\nline')\" \"$(printf 'bad\\377')\" -print '*' 'a\\b' ' %s ' ...; do ";
-        Path data = source.fill(names + "mkdir \"./$name\"; echo one > \"./$name/a\"; ln \"./$name/a\" \"./$name/$name\"; done");
+        String names =
+                "for name in \"$(printf 'new\\nline')\" \"$(printf 'bad\\377')\" -print '*' 'a\\b' ' %s ' ...; do ";
+        Path data = source
+                .fill(names + "mkdir \"./$name\"; echo one > \"./$name/a\"; ln \"./$name/a\" \"./$name/$name\"; done");
         target.succeed(pull(source, false));
         sh(data, names + "(cd \"./$name\"; rm \"./$name\"; echo two > \"./$name\"; touch -r a \"./$name\"); done");
 

@@ -1,10 +1,10 @@
 package dev.mure.cli.command;
 
-import java.util.function.Predicate;
-import dev.mure.v1.Label;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.v1.Label;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** The values of {@code --filter KEY=VALUE}. */
 public final class FilterFlag {
@@ -57,6 +57,7 @@ public final class FilterFlag {
     /** True if the labels match every {@code label=KEY} and {@code label=KEY=VALUE}. */
     public boolean allowsLabels(List<Label> labels) {
         return valuesOf("label").stream().allMatch(filter -> labels.stream()
-                .anyMatch(label -> filter.equals(label.getKey()) || filter.equals(label.getKey() + '=' + label.getValue())));
+                .anyMatch(label -> filter.equals(label.getKey())
+                        || filter.equals(label.getKey() + '=' + label.getValue())));
     }
 }

@@ -39,7 +39,8 @@ final class DomainList implements Command {
                 .build(), ListDomainsResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         return FormatFlags.print(listing(response.getDomainsList(), invocation.environment().time().now()),
-                response.getDomainsList().stream().map(view -> view.getDomain().getName()).distinct().toList(), invocation);
+                response.getDomainsList().stream().map(view -> view.getDomain().getName()).distinct().toList(),
+                invocation);
     }
 
     private static Listing listing(List<DomainView> views, Instant now) {

@@ -1,8 +1,8 @@
 package dev.mure.cli.command.file;
 
-import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;

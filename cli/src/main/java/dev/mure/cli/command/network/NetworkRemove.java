@@ -1,7 +1,7 @@
 package dev.mure.cli.command.network;
 
-import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.Command;
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;

@@ -1,9 +1,9 @@
 package dev.mure.cli.command.notify;
 
-import dev.mure.cli.command.EachArgument;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.FormatFlags;

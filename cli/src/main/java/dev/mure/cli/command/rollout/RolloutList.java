@@ -30,7 +30,8 @@ final class RolloutList implements Command {
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the newest rollout of each service.").aliases("list");
-        return StaleReads.declare(FormatFlags.declareForLists(specs, "service, state", "Print only service names.")).build();
+        return StaleReads.declare(FormatFlags.declareForLists(specs, "service, state", "Print only service names."))
+                .build();
     }
 
     @Override

@@ -27,7 +27,8 @@ final class VolumeInspect implements Command {
     public ExitCode run(Invocation invocation) {
         List<String> names = invocation.flags().requireArguments("VOLUME");
         ListVolumesResponse response =
-                VolumeList.read(invocation, ListVolumesRequest.newBuilder().addAllNames(names).setWithBackupsOnly(true));
+                VolumeList.read(invocation,
+                        ListVolumesRequest.newBuilder().addAllNames(names).setWithBackupsOnly(true));
         List<Object> documents = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (String name : names) {

@@ -30,8 +30,9 @@ final class VolumeList implements Command {
 
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List node-local volumes."),
-                String.join(", ", FILTERS), "Print only names."))
+        return StaleReads
+                .declare(FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List node-local volumes."),
+                        String.join(", ", FILTERS), "Print only names."))
                 .aliases("list")
                 .build();
     }
@@ -44,7 +45,8 @@ final class VolumeList implements Command {
         filters.requireBoolean("dangling");
         // Scripts pass these lists to 'volume rm'.
         boolean showsBackupsOnly = !flags.isSet("--quiet") && filters.valuesOf("dangling").isEmpty();
-        ListVolumesResponse response = read(invocation, ListVolumesRequest.newBuilder().setWithBackupsOnly(showsBackupsOnly));
+        ListVolumesResponse response =
+                read(invocation, ListVolumesRequest.newBuilder().setWithBackupsOnly(showsBackupsOnly));
         List<Row> rows = new ArrayList<>();
         for (VolumeView volume : response.getVolumesList()) {
             for (VolumeNode node : volume.getNodesCount() == 0

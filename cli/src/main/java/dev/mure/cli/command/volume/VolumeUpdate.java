@@ -31,7 +31,8 @@ final class VolumeUpdate implements Command {
         }
         SetBackupPolicyRequest.Builder request = SetBackupPolicyRequest.newBuilder().setVolume(volume);
         if (hasSettings) {
-            BackupPolicy.Builder policy = BackupText.readVolume(invocation, volume).getBackups().getPolicy().toBuilder();
+            BackupPolicy.Builder policy =
+                    BackupText.readVolume(invocation, volume).getBackups().getPolicy().toBuilder();
             BackupFlags.apply(flags, policy);
             request.setPolicy(policy);
         }

@@ -11,9 +11,9 @@ public final class BlobDigest {
     private static final String PREFIX = "sha256:";
     private static final Pattern FORMAT = Pattern.compile(PREFIX + "[0-9a-f]{64}");
 
-    private final MessageDigest sha256 = NativeSha256.create().orElseGet(BlobDigest::jdkSha256);
+    private final MessageDigest sha256 = newSha256();
 
-    private static MessageDigest jdkSha256() {
+    private static MessageDigest newSha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

@@ -105,6 +105,7 @@ final class HttpsBenchmark implements Benchmark {
             comparison.measure(rounds);
             comparison.describe(json);
             describeWarmUp(warmUpRuns, comparison, json);
+            BenchMain.progress("before the idle connections: " + json);
             for (Proxy proxy : proxies) {
                 measureIdleConnections(proxy, idleConnections, json);
             }

@@ -74,7 +74,7 @@ final class HttpsBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) throws IOException {
         int rounds = options.number("--rounds", 3);
         int seconds = options.number("--seconds", 5);
-        Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 120));
+        Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 90));
         int idleConnections = options.number("--idle", 10_000);
         List<Process> peers = new ArrayList<>();
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {

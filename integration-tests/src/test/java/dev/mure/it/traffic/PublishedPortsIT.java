@@ -71,6 +71,20 @@ class PublishedPortsIT {
         assertNoRequestIsLost(8081, () -> mure.run("service", "update", "--force", "abrupt").succeeded());
     }
 
+    /** With this many targets, managers delay additions and send removals in waves. */
+    @Test
+    void noRequestIsLostInTheWavesOfALargeService() {
+        MureCli mure = SHARED.get().cli();
+        mure.run("service", "create", "--name", "large", "--replicas", "20", "--publish", "8082:80", "--drain-period",
+                "30s", "--update-monitor", "0s", "--update-parallelism", "2", "abrupt:1").succeeded();
+        assertNoRequestIsLost(8082, () -> {
+            for (String order : List.of("stop-first", "start-first")) {
+                mure.run("service", "update", "--force", "--update-order", order, "large").succeeded();
+            }
+        });
+        mure.run("service", "rm", "large").succeeded();
+    }
+
     private static void assertNoRequestIsLost(int port, Runnable changes) {
         try (RequestLoad load =
                 RequestLoad.toHttp(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {

@@ -8,7 +8,6 @@ import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.NeededImages;
 import dev.mure.manager.planning.ReconnectStorm;
 import dev.mure.manager.planning.storage.PredecessorNodes;
-import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -443,7 +442,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             routeVersion = update.version();
             for (Routes part : update.messages()) {
                 sentRoutesIndex = part.getIndex();
-                stream.send(ManagerMessage.newBuilder().setRoutes(CompatiblePorts.filter(part, agent.get())).build());
+                stream.send(ManagerMessage.newBuilder().setRoutes(part).build());
             }
         });
     }
@@ -454,7 +453,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
      */
     void reportRoutes(ClusterState state) {
         if (ackedRoutesIndex > 0 && (routes.hasChallenges() || !HeldStops.awaitingRoutes(state).isEmpty())) {
-            reports.reportRouteAck(this, ackedRoutesIndex);
+            reports.reportRouteAck(this, ackedRoutesIndex, sessions.size());
         }
     }
 

@@ -5,6 +5,7 @@ import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentReporter;
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.AppliedState.Change;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.planning.IdSource;
@@ -17,6 +18,7 @@ import dev.mure.v1.DivergenceReport;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -195,14 +197,26 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     private void followRoutes() {
         try {
-            int notified = sessions.updateRoutes(applied.current(), StateDelta.RESTORED);
+            Change change = new Change(applied.current(), StateDelta.RESTORED);
+            int notified = sessions.updateRoutes(change.state(), change.delta());
             while (!stopped.await(notified * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
-                notified = routeChanges.next().map(change -> sessions.updateRoutes(change.state(), change.delta()))
-                        .orElse(0);
+                change = awaitDueChanges(new RouteBacklog(change.state(), sessions.routes().snapshot()));
+                notified = sessions.updateRoutes(change.state(), change.delta());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private Change awaitDueChanges(RouteBacklog backlog) throws InterruptedException {
+        Optional<Change> next = routeChanges.next();
+        while (next.isPresent()) {
+            long now = System.nanoTime();
+            backlog.add(next.get(), now);
+            Duration wait = backlog.timeUntilDue(now);
+            next = wait.isPositive() ? routeChanges.next(wait) : Optional.empty();
+        }
+        return backlog.change();
     }
 
     private void runClock() {

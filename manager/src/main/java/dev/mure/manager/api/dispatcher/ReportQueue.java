@@ -54,6 +54,8 @@ final class ReportQueue {
     private static final Duration SEND_TIMEOUT = Duration.ofSeconds(5);
     private static final ExponentialBackoff BACKOFF =
             new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(1));
+    private static final Duration ACK_LINGER_PER_SESSION = Duration.ofNanos(200_000);
+    private static final Duration MAX_ACK_LINGER = Duration.ofMillis(100);
     /** A report becomes one transaction, which must stay below 1 MiB. */
     private static final int MAX_BYTES = 512 << 10;
 
@@ -90,6 +92,8 @@ final class ReportQueue {
     private final Map<Reporter, SessionOpened> opened = new LinkedHashMap<>();
     private final Map<Reporter, PendingObservations> observed = new LinkedHashMap<>();
     private final Map<String, SessionLost> lost = new LinkedHashMap<>();
+    /** Positive while only acknowledgements of routes are queued, and have yet to wait for more. */
+    private long ackLingerNanos;
     private int failures;
     private long backoffStartNanos;
     private volatile boolean backingOff;
@@ -152,9 +156,27 @@ final class ReportQueue {
         update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).images = Optional.of(images));
     }
 
-    /** Queues the agent's acknowledgement of the routes at the given state index. */
-    void reportRouteAck(Reporter reporter, long index) {
-        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).ackedRoutesIndex = index);
+    /**
+     * Queues the agent's acknowledgement of the routes at the given state index. The leader needs those of all agents,
+     * so it waits briefly for the others, unless there is something else to report.
+     *
+     * @param sessionCount the number of this manager's sessions
+     */
+    void reportRouteAck(Reporter reporter, long index, int sessionCount) {
+        lock.lock();
+        try {
+            if (isEmpty()) {
+                ackLingerNanos = Math.min(MAX_ACK_LINGER.toNanos(), sessionCount * ACK_LINGER_PER_SESSION.toNanos());
+                changed.signalAll();
+            }
+            observed.computeIfAbsent(reporter, key -> new PendingObservations()).ackedRoutesIndex = index;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isEmpty() {
+        return opened.isEmpty() && observed.isEmpty() && lost.isEmpty();
     }
 
     /** Queues the loss of a session. A later loss for the same node replaces it. */
@@ -206,6 +228,7 @@ final class ReportQueue {
         lock.lock();
         try {
             action.run();
+            ackLingerNanos = 0;
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -243,8 +266,13 @@ final class ReportQueue {
         lock.lock();
         try {
             dropEndedSessions();
-            while (!closed && (backingOff || (opened.isEmpty() && observed.isEmpty() && lost.isEmpty()))) {
-                changed.await();
+            while (!closed && (backingOff || isEmpty() || ackLingerNanos > 0)) {
+                if (ackLingerNanos > 0) {
+                    long _ = changed.awaitNanos(ackLingerNanos);
+                    ackLingerNanos = 0;
+                } else {
+                    changed.await();
+                }
                 dropEndedSessions();
             }
             return buildBatch();

@@ -3,6 +3,7 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.network.NetworkLayouts;
+import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.state.spec.DomainPorts;
@@ -56,6 +57,11 @@ final class RouteCache {
         return hasChallenges;
     }
 
+    /** Returns the routes after the last applied change. */
+    RouteSnapshot snapshot() {
+        return current.version.routes;
+    }
+
     /** Applies a state change. Returns true if it creates a new version. */
     boolean apply(ClusterState state, StateDelta delta) {
         Version previous = current.version;
@@ -84,13 +90,15 @@ final class RouteCache {
             return Optional.empty();
         }
         int level = FeatureLevel.of(agent.getFeatureLevel());
-        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level),
-                _ -> new Update(snapshot.version,
-                        sent.equals(Version.NONE)
-                                ? routesForLevel(snapshot.version, level).fullSync(snapshot.index)
-                                : routesForLevel(snapshot.version, level).diffFrom(routesForLevel(sent, level),
-                                        snapshot.index,
-                                        level >= TARGET_CHANGES_LEVEL))));
+        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> {
+            RouteSnapshot routes = routesForLevel(snapshot.version, level);
+            List<Routes> messages = sent.equals(Version.NONE)
+                    ? routes.fullSync(snapshot.index)
+                    : routes.diffFrom(routesForLevel(sent, level), snapshot.index, level >= TARGET_CHANGES_LEVEL);
+            // The filter depends only on the agent's level.
+            return new Update(snapshot.version,
+                    messages.stream().map(part -> CompatiblePorts.filter(part, agent)).toList());
+        }));
     }
 
     private static RouteSnapshot routesForLevel(Version version, int level) {

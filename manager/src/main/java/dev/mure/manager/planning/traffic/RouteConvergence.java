@@ -73,7 +73,8 @@ public final class RouteConvergence {
             }
         }
         SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index);
-        if (nowMillis - oldestHeldSince >= SLOW_ACK_MILLIS) {
+        // In a large cluster, the routes may not even have been sent after a second.
+        if (nowMillis - oldestHeldSince >= Math.max(SLOW_ACK_MILLIS, 2 * RouteUrgency.maxDelayMillis(state))) {
             long awaitedIndex = oldestHeldVersion;
             nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < awaitedIndex).map(Node::getId)
                     .limit(MAX_AWAITED_NODES)

@@ -158,6 +158,21 @@ class RoutesTest extends DispatcherFixture {
         }
     }
 
+    @Test
+    void sendsADelayedAdditionWithoutAFurtherChange() throws Exception {
+        putService("web", 8080);
+        for (int i = 0; i < 20; i++) {
+            createRunningTask("web", "t" + i, "n1");
+        }
+        try (FakeAgent agent = connectAgent("n1", 9)) {
+            assertThat(targetIds(nextRoutes(agent))).hasSize(20);
+            createRunningTask("web", "new", "n1");
+
+            assertThat(nextRoutes(agent).getChanged(0).getTargetChanges().getAddedList()).map(RouteTarget::getTaskId)
+                    .containsExactly("new");
+        }
+    }
+
     /** The agent may still have routes from a session that predates this manager's start. */
     @Test
     void sendsAnEmptySnapshotIfThereAreNoRoutes() throws Exception {

@@ -49,8 +49,8 @@ public final class ReconnectSchedule {
 
     private Duration window = Duration.ZERO;
     private int rounds;
-    /** The timeouts and failed rounds since the last session. */
-    private int setbacks;
+    /** The number of timeouts and failed rounds since the last session. */
+    private int backOffs;
 
     /**
      * Creates a schedule. At least one of the two lists must be non-empty.
@@ -105,7 +105,7 @@ public final class ReconnectSchedule {
     /** Returns the delay before the first attempt after a session. Its manager is tried last, if at all. */
     public Duration afterSession(String manager, Failure failure) {
         rounds = 0;
-        setbacks = 0;
+        backOffs = 0;
         skippedUntilRound.clear();
         round.clear();
         skipIfSilent(manager, failure);
@@ -124,7 +124,7 @@ public final class ReconnectSchedule {
             return delay;
         }
         // The managers may be overloaded, and retrying at once would keep them so.
-        return delay.plus(upTo(new ExponentialBackoff(window.dividedBy(2), window).delay(setbacks++)));
+        return delay.plus(upTo(new ExponentialBackoff(window.dividedBy(2), window).delay(backOffs++)));
     }
 
     /** Each attempt on a dead host costs a whole timeout, during which the node's grace period runs. */

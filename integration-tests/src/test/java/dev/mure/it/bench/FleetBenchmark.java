@@ -107,7 +107,8 @@ final class FleetBenchmark implements Benchmark {
                 }
             }
             if (scenario.includes("update")) {
-                run.measureUpdate();
+                run.measureUpdate("update", "web:2");
+                run.measureUpdate("second_update", "web:3");
             }
             if (scenario.includes("workers")) {
                 for (int i = 1; i <= SINGLE_NODE_KILLS; i++) {
@@ -176,11 +177,12 @@ final class FleetBenchmark implements Benchmark {
             reportRounded("service_ls_s", times.median());
         }
 
-        void measureUpdate() {
+        /** The first update also pays for compiling the code of updates, in all three managers. */
+        void measureUpdate(String name, String image) {
             CpuTime cpu = new CpuTime(cluster.leader().process().pid());
-            reportTime("update_s", () -> cluster.control().updateImage(UPDATED_SERVICE, "web:2"),
-                    () -> fleet.runningTasks("web:2") == UPDATED_TASKS);
-            reportRounded("update_leader_processor_s", cpu.used().toMillis() / 1e3);
+            reportTime(name + "_s", () -> cluster.control().updateImage(UPDATED_SERVICE, image),
+                    () -> fleet.runningTasks(image) == UPDATED_TASKS);
+            reportRounded(name + "_leader_processor_s", cpu.used().toMillis() / 1e3);
         }
 
         void killNodes(String name, int count) {

@@ -66,6 +66,10 @@ public final class QueryHandler {
                     openStream(query.getOpenStream());
                     yield response.setStreamOpened(StreamOpened.getDefaultInstance()).build();
                 }
+                case ABORT_CONNECTION -> {
+                    streams.abortConnection(query.getAbortConnection());
+                    yield response.build();
+                }
                 case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
                 case FIND_MISSING_PATHS -> runtime.sharesFileSystem()
                         ? response.setMissingPaths(missingPaths(query.getFindMissingPaths())).build()

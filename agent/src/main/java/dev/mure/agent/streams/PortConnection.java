@@ -20,6 +20,7 @@ final class PortConnection implements AutoCloseable {
     private final InputStream in;
     private final OutputStream out;
     private final byte[] chunk = new byte[CHUNK_BYTES];
+    private volatile boolean writing;
 
     private PortConnection(Socket socket) throws IOException {
         this.socket = socket;
@@ -50,8 +51,21 @@ final class PortConnection implements AutoCloseable {
         if (input.getEnd()) {
             socket.shutdownOutput();
         } else {
-            input.getData().writeTo(out);
+            writing = true;
+            try {
+                input.getData().writeTo(out);
+            } finally {
+                writing = false;
+            }
         }
+    }
+
+    /** Closes the connection; with a reset during a write, because a FIN would wait behind the unread data. */
+    void abort() throws IOException {
+        if (writing) {
+            socket.setSoLinger(true, 0);
+        }
+        socket.close();
     }
 
     @Override

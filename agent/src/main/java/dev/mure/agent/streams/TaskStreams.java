@@ -22,11 +22,14 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -50,6 +53,8 @@ public final class TaskStreams implements AutoCloseable {
     private final SharedChannels channels;
     private final Optional<FailedTaskLogs> failedLogs;
     private final Semaphore permits = new Semaphore(MAX_STREAMS);
+    /** The connections to ports, by the ids of their streams. */
+    private final Map<String, PortConnection> connections = new ConcurrentHashMap<>();
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
 
@@ -93,6 +98,18 @@ public final class TaskStreams implements AutoCloseable {
         } catch (ContainerRuntimeException | RuntimeException e) {
             run.close();
             throw e;
+        }
+    }
+
+    /** Closes a stream's connection to a port, if it is still open, and thereby ends the stream. */
+    public void abortConnection(String streamId) {
+        PortConnection connection = connections.get(streamId);
+        if (connection != null) {
+            try {
+                connection.abort();
+            } catch (IOException e) {
+                log.debug("The connection of stream {} is already closed", streamId, e);
+            }
         }
     }
 
@@ -171,7 +188,7 @@ public final class TaskStreams implements AutoCloseable {
             case LOG -> new StreamHandler(() -> {},
                     call -> runtime.access().readLog(container, request.getLog(), logSink(call)));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
-            case PORT -> connect(container, request.getPort());
+            case PORT -> connect(container, request.getStreamId(), request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                             "this agent is too old for the request");
@@ -255,7 +272,7 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Connects before the manager is called, so that a refused connection is returned immediately. */
-    private StreamHandler connect(ContainerRef container, int port)
+    private StreamHandler connect(ContainerRef container, String id, int port)
             throws ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = runtime.endpoint(container, PortConfig.Protocol.TCP, port)
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
@@ -267,13 +284,22 @@ public final class TaskStreams implements AutoCloseable {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "port " + port + " of the task: " + e.getMessage(), e);
         }
-        return new StreamHandler(connection::close, call -> {
+        connections.put(id, connection);
+        StreamResource resource = () -> {
+            connections.remove(id);
+            connection.close();
+        };
+        return new StreamHandler(resource, call -> {
             try (connection) {
                 send(call, TaskOutput.getDefaultInstance());
-                Thread output =
-                        Thread.ofVirtual().name("forward-output").start(() -> forwardPortOutput(connection, call));
+                AtomicBoolean complete = new AtomicBoolean();
+                Thread output = Thread.ofVirtual().name("forward-output")
+                        .start(() -> complete.set(forwardPortOutput(connection, call)));
                 forwardInput(connection, call);
                 output.join();
+                if (!complete.get()) {
+                    throw Status.CANCELLED.asException(); // A cancelled call cannot be half-closed.
+                }
             }
         });
     }
@@ -294,7 +320,8 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static void forwardPortOutput(PortConnection connection,
+    /** Returns false if the call was cancelled before the end of the output. */
+    private static boolean forwardPortOutput(PortConnection connection,
             BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
             TaskOutput output = connection.read();
@@ -302,11 +329,13 @@ public final class TaskStreams implements AutoCloseable {
                 send(call, output);
             }
             send(call, output);
+            return true;
         } catch (IOException e) {
             call.cancel("the connection to the task broke", e);
         } catch (StatusException | InterruptedException e) {
             log.debug("Connection to the task cancelled", e);
         }
+        return false;
     }
 
     /** Closes all streams. */

@@ -11,9 +11,13 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -122,6 +126,40 @@ class TaskStreamsIT {
 
         assertThat(mure.run("forward", "shout", "81").err())
                 .isEqualTo("mure: port 81 of the task can't be reached from its node\n");
+    }
+
+    /** The end of the client's call is behind input that nothing reads. */
+    @Test
+    void forwardClosesItsConnectionToATaskThatDoesNotReadWhenKilled() throws IOException {
+        MureCli mure = SHARED.get().cli();
+        int port = FreePorts.next();
+        mure.run("service", "create", "--name", "deaf", "--env", "PORT=" + port, "--publish",
+                "mode=host,target=80,published=" + port, "steered:1", """
+                        exec perl -MIO::Socket::INET -e '
+                            $server = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}) or die; sleep'""")
+                .succeeded();
+        await().atMost(TIMEOUT).until(() -> !socketsAt(port, "listening").isBlank());
+
+        int localPort = FreePorts.next();
+        RunningCli forward = mure.start("forward", "deaf", localPort + ":80");
+        connect(localPort).close();
+        try (SocketChannel client =
+                SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), localPort))) {
+            client.configureBlocking(false);
+            ByteBuffer data = ByteBuffer.allocate(1 << 22);
+            await("all buffers are full").atMost(TIMEOUT).during(Duration.ofSeconds(2))
+                    .until(() -> client.write(data.clear()) == 0);
+            assertThat(socketsAt(port, "established")).isNotBlank();
+
+            forward.kill();
+
+            await().atMost(TIMEOUT).until(() -> socketsAt(port, "established").isBlank());
+        }
+    }
+
+    private static String socketsAt(int port, String state) {
+        return SystemCommand
+                .run(List.of("ss", "--no-header", "--tcp", "--numeric", "state", state, "sport = :" + port));
     }
 
     private static Socket connect(int port) {

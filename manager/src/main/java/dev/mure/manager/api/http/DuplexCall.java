@@ -14,6 +14,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
@@ -38,6 +40,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     private static final Logger log = LoggerFactory.getLogger(DuplexCall.class);
     /** Clients ping three times within this period. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration BLOCKED_PING_INTERVAL = Duration.ofSeconds(2);
 
     private final MessageCodec codec;
     private final Channel channel;
@@ -128,9 +131,9 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
                 }
                 byte[] message = read(length);
                 switch (flags) {
-                    case StreamFrame.MESSAGE -> call.write(ConnectBridge.parse(codec, message, method));
+                    case StreamFrame.MESSAGE -> forward(call, ConnectBridge.parse(codec, message, method));
                     case StreamFrame.END_OF_STREAM -> call.halfClose();
-                    case StreamFrame.PING -> write(StreamFrame.of(StreamFrame.PING, new byte[0]));
+                    case StreamFrame.PING -> ping();
                     default -> throw new IOException("unknown frame type");
                 }
             }
@@ -141,6 +144,26 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /**
+     * Pings the client while the call takes no input, because the client's own pings and the end of its connection are
+     * behind that input. A write fails if the client has gone.
+     */
+    private void forward(BlockingClientCall<Message, Message> call, Message message)
+            throws IOException, StatusException, InterruptedException {
+        while (true) {
+            try {
+                call.write(message, BLOCKED_PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException e) {
+                ping();
+            }
+        }
+    }
+
+    private void ping() throws IOException {
+        write(StreamFrame.of(StreamFrame.PING, new byte[0]));
     }
 
     private byte[] read(int count) throws IOException, InterruptedException {

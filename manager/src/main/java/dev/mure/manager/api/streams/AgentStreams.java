@@ -89,6 +89,15 @@ public final class AgentStreams {
         }
     }
 
+    /**
+     * Has the agent close a stream's connection to a port. The end of the stream does not reach the agent while it is
+     * behind input that the task does not read.
+     */
+    void abortConnection(Task task, String streamId) throws StatusException, InterruptedException {
+        AgentResponse _ = agents.query(task.getNodeId(),
+                AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT);
+    }
+
     private String ownAddress() {
         return state.current().node(selfId).map(Node::getManager).map(role -> role.getGrpcAddress()).orElse("");
     }

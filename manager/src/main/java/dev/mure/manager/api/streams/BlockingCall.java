@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     /** An empty element marks the end of the input. */
     private final BlockingQueue<Optional<I>> received = new LinkedBlockingQueue<>();
     private final Semaphore wakeups = new Semaphore(0);
+    private final CompletableFuture<Void> cancellation = new CompletableFuture<>();
     private volatile boolean ended;
 
     private BlockingCall(ServerCallStreamObserver<O> out) {
@@ -49,8 +51,18 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         out.setOnCancelHandler(() -> {
             call.wakeups.release();
             call.received.add(Optional.empty());
+            call.cancellation.complete(null);
         });
         return call;
+    }
+
+    /** Fails the other call when the peer cancels this one, even if no thread reads or writes this one then. */
+    void propagateCancellationTo(BlockingCall<?, ?> other) {
+        var _ = cancellation.thenRun(() -> other.fail(cancelled()));
+    }
+
+    boolean isCancelled() {
+        return out.isCancelled();
     }
 
     /** Returns the next message; empty when the peer has half-closed. */

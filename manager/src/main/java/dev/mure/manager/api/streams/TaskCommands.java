@@ -85,7 +85,14 @@ public final class TaskCommands {
                 Task task = tasks.find(request.target);
                 log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(),
                         request.target);
-                relay(client, input, agents.open(task, request.stream));
+                BlockingCall<AgentStreamMessage, TaskInput> agent = agents.open(task, request.stream);
+                try {
+                    relay(client, input, agent);
+                } finally {
+                    if (request.stream.hasPort() && client.isCancelled()) {
+                        agents.abortConnection(task, request.stream.getStreamId());
+                    }
+                }
                 client.complete();
                 log.info("{} is done in task {}", caller.describe(), task.getId());
             } catch (RejectedException e) {
@@ -101,6 +108,7 @@ public final class TaskCommands {
 
     static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
             BlockingCall<AgentStreamMessage, TaskInput> agent) throws StatusException, InterruptedException {
+        client.propagateCancellationTo(agent);
         Thread inputThread = Thread.ofVirtual().name("task-input").start(() -> forwardInput(client, input, agent));
         try {
             for (Optional<AgentStreamMessage> next = agent.read(); next.isPresent(); next = agent.read()) {

@@ -28,7 +28,9 @@ public final class ReconnectSchedule {
     private static final Duration MAX_WINDOW = Duration.ofMinutes(1);
     /** An agent may be the only one that has lost its session, and must then be back within the usual grace period. */
     private static final Duration MAX_FIRST_SPREAD = Duration.ofSeconds(2);
-    private static final int ROUNDS_WITHOUT_SILENT_MANAGER = 3;
+    private static final int SKIPPED_ROUNDS_AFTER_SILENT_SESSION = 5;
+    /** Fewer, because an attempt also times out on a manager that is merely busy. */
+    private static final int SKIPPED_ROUNDS_AFTER_SILENT_ATTEMPT = 2;
 
     /** How a session, or an attempt to open one, has ended. */
     public enum Failure {
@@ -108,7 +110,7 @@ public final class ReconnectSchedule {
         backOffs = 0;
         skippedUntilRound.clear();
         round.clear();
-        skipIfSilent(manager, failure);
+        skipIfSilent(manager, failure, SKIPPED_ROUNDS_AFTER_SILENT_SESSION);
         startRound();
         if (round.remove(manager)) {
             round.addLast(manager);
@@ -118,7 +120,7 @@ public final class ReconnectSchedule {
 
     /** Returns the delay after an attempt that has opened no session. */
     public Duration afterAttempt(String manager, Failure failure) {
-        skipIfSilent(manager, failure);
+        skipIfSilent(manager, failure, SKIPPED_ROUNDS_AFTER_SILENT_ATTEMPT);
         Duration delay = retryDelay(round.isEmpty() ? rounds : rounds - 1);
         if (failure == Failure.REFUSED && !round.isEmpty()) {
             return delay;
@@ -128,21 +130,20 @@ public final class ReconnectSchedule {
     }
 
     /** Each attempt on a dead host costs a whole timeout, during which the node's grace period runs. */
-    private void skipIfSilent(String manager, Failure failure) {
+    private void skipIfSilent(String manager, Failure failure, int skippedRounds) {
         if (failure == Failure.SILENT) {
-            skippedUntilRound.put(manager, rounds + ROUNDS_WITHOUT_SILENT_MANAGER);
+            skippedUntilRound.put(manager, rounds + skippedRounds);
         }
     }
 
+    /** If all managers are being skipped, the round has those that are due first. */
     private void startRound() {
+        int firstDue = known.stream().mapToInt(manager -> skippedUntilRound.getOrDefault(manager, 0)).min().orElse(0);
         List<String> managers = new ArrayList<>();
         for (String manager : known) {
-            if (skippedUntilRound.getOrDefault(manager, 0) <= rounds) {
+            if (skippedUntilRound.getOrDefault(manager, 0) <= Math.max(rounds, firstDue)) {
                 managers.add(manager);
             }
-        }
-        if (managers.isEmpty()) {
-            managers.addAll(known);
         }
         Collections.shuffle(managers, random);
         round.addAll(managers);

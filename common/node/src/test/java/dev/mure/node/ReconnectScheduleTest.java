@@ -46,14 +46,25 @@ class ReconnectScheduleTest {
     }
 
     @Test
-    void skipsASilentManagerForThreeRounds() {
+    void skipsASilentManagerForSomeRounds() {
         ReconnectSchedule schedule = ofThree();
         schedule.afterSession("b", SILENT);
-        assertThat(refusedAttempts(schedule, 6)).doesNotContain("b");
+        assertThat(refusedAttempts(schedule, 10)).doesNotContain("b");
         assertThat(refusedAttempts(schedule, 3)).contains("b");
 
         schedule.afterAttempt("b", SILENT);
-        assertThat(refusedAttempts(schedule, 6)).doesNotContain("b");
+        assertThat(refusedAttempts(schedule, 4)).doesNotContain("b");
+    }
+
+    @Test
+    void prefersBusyManagersToTheOneWhoseSessionWentSilent() {
+        ReconnectSchedule schedule = ofThree();
+        schedule.afterSession("b", SILENT);
+        for (int attempt = 0; attempt < 6; attempt++) {
+            String manager = schedule.next();
+            assertThat(manager).isNotEqualTo("b");
+            schedule.afterAttempt(manager, SILENT);
+        }
     }
 
     @Test

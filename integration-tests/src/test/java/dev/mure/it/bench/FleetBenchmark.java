@@ -52,6 +52,8 @@ final class FleetBenchmark implements Benchmark {
     private static final Duration IDLE_PERIOD = Duration.ofSeconds(10);
     /** Time for the tasks of a node that was marked down to start elsewhere. */
     private static final Duration SETTLING_PERIOD = Duration.ofSeconds(5);
+    /** Counting the tasks of a large fleet takes CPU time from it. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @Override
@@ -253,7 +255,7 @@ final class FleetBenchmark implements Benchmark {
         }
 
         private void reportTime(String name, long startNanos, Callable<Boolean> done) {
-            await(name).atMost(TIMEOUT).until(done);
+            await(name).atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(done);
             reportRounded(name, (System.nanoTime() - startNanos) / 1e9);
         }
 

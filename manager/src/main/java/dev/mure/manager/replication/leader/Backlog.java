@@ -14,6 +14,9 @@ final class Backlog {
     private static final Duration SLICE_DURATION = Duration.ofMillis(20);
     /** Decisions that never cease must not prevent repairs. */
     private static final Duration MAX_PAUSE = Duration.ofMillis(200);
+    /** Planning, and compiling the planners, takes CPU time from handshakes even between decisions. */
+    private static final Duration PAUSE_AFTER_SESSION_CHANGE = Duration.ofMillis(500);
+    private static final Duration MAX_PAUSE_FOR_SESSIONS = Duration.ofSeconds(2);
     /** Each slice has a fixed cost, so smaller ones would not be shorter. */
     private static final int MIN_TASKS = 100;
     private static final int MAX_TASKS = 500;
@@ -21,6 +24,8 @@ final class Backlog {
     private final WorkQueue remaining = new WorkQueue();
     private int sliceTasks = MAX_TASKS;
     private long lastSliceMillis;
+    private long pausedUntilMillis;
+    private boolean started;
 
     /** Adds all objects of the state. */
     void fill(ClusterState state, long nowMillis) {
@@ -32,13 +37,28 @@ final class Backlog {
         return remaining.hasWork();
     }
 
+    /** Postpones the next slice, unless it is the first, which is all that a small cluster has. */
+    void onSessionsChanged(long nowMillis) {
+        if (started) {
+            pausedUntilMillis = Math.min(nowMillis + PAUSE_AFTER_SESSION_CHANGE.toMillis(),
+                    lastSliceMillis + MAX_PAUSE_FOR_SESSIONS.toMillis());
+        }
+    }
+
+    /** Returns the time until a slice is due if nothing else happens. */
+    long millisUntilDue(long nowMillis) {
+        return hasWork() ? Math.max(0, pausedUntilMillis - nowMillis) : Long.MAX_VALUE;
+    }
+
     /** True if a slice is to be reconciled now. */
     boolean isDue(boolean decisionsWaiting, long nowMillis) {
-        return hasWork() && (!decisionsWaiting || nowMillis - lastSliceMillis >= MAX_PAUSE.toMillis());
+        return millisUntilDue(nowMillis) == 0
+                && (!decisionsWaiting || nowMillis - lastSliceMillis >= MAX_PAUSE.toMillis());
     }
 
     /** Dequeues the next slice. That of a small cluster is the whole backlog. */
     Changes take(ClusterState state, long nowMillis) {
+        started = true;
         return remaining.take(nowMillis, state, sliceTasks);
     }
 

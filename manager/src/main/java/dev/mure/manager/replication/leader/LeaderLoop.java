@@ -178,7 +178,11 @@ public final class LeaderLoop implements AutoCloseable {
             entry = decide(request, entry);
         }
         long now = now();
-        submit(plan(workQueue.take(now, pending, MAX_TASKS_PER_ROUND), now, entry));
+        Changes changes = workQueue.take(now, pending, MAX_TASKS_PER_ROUND);
+        submit(plan(changes, now, entry));
+        if (!changes.sessions().isEmpty()) {
+            backlog.onSessionsChanged(now);
+        }
         if (backlog.isDue(decisionQueue.size() > 0, now())) {
             reconcileBacklogSlice();
         }
@@ -194,8 +198,9 @@ public final class LeaderLoop implements AutoCloseable {
     /** Blocks until there is something to decide or to plan, and returns the dequeued decisions. */
     private List<PendingDecision<?>> awaitWork(long maxWaitMillis) throws InterruptedException {
         List<PendingDecision<?>> requests = new ArrayList<>();
-        if (!workQueue.hasWork() && !backlog.hasWork()) {
-            decisionQueue.poll(millisToNextTimer(maxWaitMillis)).ifPresent(requests::add);
+        if (!workQueue.hasWork()) {
+            decisionQueue.poll(millisToNextTimer(Math.min(maxWaitMillis, backlog.millisUntilDue(now()))))
+                    .ifPresent(requests::add);
         }
         awaitCapacity();
         decisionQueue.drainTo(requests, MAX_DECISIONS_PER_ENTRY - requests.size());

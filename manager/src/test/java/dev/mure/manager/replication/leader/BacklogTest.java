@@ -32,6 +32,22 @@ class BacklogTest {
         assertThat(backlog.isDue(true, 1_200)).isTrue();
     }
 
+    @Test
+    void pausesAfterItsFirstSliceWhileAgentsReconnectButNotForever() {
+        ClusterState state = WorkQueueTest.withTasks(2_000);
+        backlog.fill(state, 1_000);
+        backlog.onSessionsChanged(1_000);
+        assertThat(backlog.isDue(false, 1_000)).isTrue();
+        backlog.take(state, 1_000);
+        backlog.onReconciled(1_000, 1_000);
+
+        backlog.onSessionsChanged(1_100);
+        assertThat(backlog.millisUntilDue(1_100)).isEqualTo(500);
+        backlog.onSessionsChanged(2_900);
+        assertThat(backlog.isDue(false, 2_999)).isFalse();
+        assertThat(backlog.isDue(false, 3_000)).isTrue();
+    }
+
     @ParameterizedTest(name = "after a first slice of {0} ms, the next has {1} tasks")
     @CsvSource({"0, 500", "20, 500", "40, 250", "2000, 100"})
     void adaptsItsSlicesAndOmitsNothing(long millis, int nextTasks) {

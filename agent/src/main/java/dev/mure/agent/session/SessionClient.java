@@ -78,11 +78,10 @@ public final class SessionClient {
     private final Consumer<DesiredNodeState> onDesiredState;
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
+    private final ReconnectSchedule schedule;
     private volatile boolean ownsNode;
-    private volatile Duration reconnectWindow = Duration.ZERO;
 
     // Accessed only by the thread that calls run().
-    private final ReconnectSchedule schedule;
     private boolean hadSession;
     private final Set<String> loggedFailures = new HashSet<>();
 
@@ -237,7 +236,7 @@ public final class SessionClient {
     }
 
     private Welcome awaitWelcome(ManagerStream stream) throws SessionEndedException, InterruptedException {
-        Duration timeout = settings.welcomeTimeout().plus(reconnectWindow);
+        Duration timeout = settings.welcomeTimeout().plus(schedule.window());
         Optional<ManagerMessage> first = stream.receive(timeout);
         if (first.isEmpty() || !first.get().hasWelcome()) {
             SessionEndedException cause = first.isEmpty()
@@ -310,10 +309,8 @@ public final class SessionClient {
                 schedule.update(managers);
                 cluster.update(record -> record.withManagers(managers));
             }
-            case HEARTBEAT_REPLY -> {
-                schedule.setWindow(ProtoTime.toDuration(message.getHeartbeatReply().getReconnectWindow()));
-                reconnectWindow = schedule.window();
-            }
+            case HEARTBEAT_REPLY ->
+                    schedule.setWindow(ProtoTime.toDuration(message.getHeartbeatReply().getReconnectWindow()));
             case DESIRED -> onDesiredState.accept(message.getDesired());
             case WELCOME -> throw new SessionEndedException("a second welcome");
             case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
@@ -391,7 +388,7 @@ public final class SessionClient {
                             "the container engine or the node's address has changed: starting a new session to"
                                     + " report it");
                 }
-                Duration ackTimeout = settings.ackTimeout().plus(reconnectWindow);
+                Duration ackTimeout = settings.ackTimeout().plus(schedule.window());
                 if (outbox.unacknowledgedFor().compareTo(ackTimeout) > 0) {
                     throw new SessionEndedException(
                             "no acknowledgement of statuses within " + ackTimeout.toMillis() + " ms");

@@ -16,7 +16,7 @@ import java.util.Set;
 /**
  * Decides when an agent without a session calls which manager. It tries the managers in rounds, each in random order,
  * so that the agents of a failed manager spread over the rest. In a large cluster they also spread over time: the
- * <em>reconnect window</em>, from which managers derive their own timeouts. Pure, and not thread-safe.
+ * <em>reconnect window</em>, from which managers derive their own timeouts. Pure. Only {@link #window} is thread-safe.
  */
 public final class ReconnectSchedule {
 
@@ -49,7 +49,7 @@ public final class ReconnectSchedule {
     /** The first round in which each silent manager is tried again. */
     private final Map<String, Integer> skippedUntilRound = new HashMap<>();
 
-    private Duration window = Duration.ZERO;
+    private volatile Duration window = Duration.ZERO;
     private int rounds;
     /** The number of timeouts and failed rounds since the last session. */
     private int backOffs;

@@ -2,6 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,15 +20,31 @@ class PlanningBenchmarkTest {
     @Test
     void rollingUpdate() {
         ClusterState small = new UpdatingLeader(ClusterState.empty()).createCluster(100, 0);
-        print("100 nodes", small, List.of());
-        print("100 nodes, a constraint", small, List.of("node.role==worker"));
-        print("1,000 nodes, 200 other services", new UpdatingLeader(ClusterState.empty()).createCluster(1_000, 200),
-                List.of());
+        printReplicated("100 nodes", small, List.of());
+        printReplicated("100 nodes, a constraint", small, List.of("node.role==worker"));
+        printReplicated("1,000 nodes, 200 other services",
+                new UpdatingLeader(ClusterState.empty()).createCluster(1_000, 200), List.of());
     }
 
-    private static void print(String label, ClusterState cluster, List<String> constraints) {
-        List<ClusterState> deployed =
-                SLOTS.stream().map(slots -> new UpdatingLeader(cluster).deploy("web", 1, slots, constraints)).toList();
+    @Test
+    void rollingUpdateOfAGlobalService() {
+        List<ClusterState> deployed = new ArrayList<>();
+        for (int nodes : SLOTS) {
+            UpdatingLeader leader = new UpdatingLeader(ClusterState.empty());
+            leader.createCluster(nodes, 0);
+            deployed.add(leader.createGlobalService("web"));
+        }
+        print("a global service", deployed, List.of());
+    }
+
+    private static void printReplicated(String label, ClusterState cluster, List<String> constraints) {
+        print(label,
+                SLOTS.stream().map(slots -> new UpdatingLeader(cluster).createService("web", slots, constraints))
+                        .toList(),
+                constraints);
+    }
+
+    private static void print(String label, List<ClusterState> deployed, List<String> constraints) {
         for (int run = 1; run <= RUNS; run++) {
             double[] millis = deployed.stream().mapToDouble(state -> new UpdatingLeader(state)
                     .updateCostPerTask(constraints, ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime) / 1e6)

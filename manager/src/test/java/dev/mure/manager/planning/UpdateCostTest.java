@@ -29,7 +29,7 @@ class UpdateCostTest {
         leader.createCluster(20, 0);
         // With a constraint, the eviction planner takes part in every step too.
         List<String> constraints = List.of("node.role==worker");
-        leader.deploy("web", 1, slots, constraints);
+        leader.createService("web", slots, constraints);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         return leader.updateCostPerTask(constraints, threads::getCurrentThreadAllocatedBytes);
     }

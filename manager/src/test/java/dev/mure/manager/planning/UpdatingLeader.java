@@ -10,12 +10,14 @@ import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
+import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
@@ -72,27 +74,38 @@ final class UpdatingLeader {
         }
         step(mutations);
         for (int i = 0; i < services; i++) {
-            deploy("other" + i, 1, TASKS_PER_OTHER_SERVICE, List.of());
+            createService("other" + i, TASKS_PER_OTHER_SERVICE, List.of());
         }
         return state;
     }
 
     /** Updates the deployed service {@code web}, and returns the increase of the meter per task. */
     double updateCostPerTask(List<String> constraints, LongSupplier meter) {
-        int slots = state.service("web").orElseThrow().getReplicated().getReplicas();
+        int slots = Slot.count(state, "web");
         long start = meter.getAsLong();
-        deploy("web", 2, slots, constraints);
+        deploy(state.service("web").orElseThrow().toBuilder().setRevision(2), constraints);
         long cost = meter.getAsLong() - start;
         assertThat(state.rollout("web").orElseThrow().getSlotsList()).hasSize(slots).allMatch(SlotProgress::getGood);
         return (double) cost / slots;
     }
 
-    ClusterState deploy(String name, long number, int slots, List<String> constraints) {
-        Revision.Builder revision = Revision.newBuilder().setServiceId(name).setNumber(number);
-        revision.getTaskBuilder().getContainerBuilder().setImage("web:" + number);
+    ClusterState createService(String name, int replicas, List<String> constraints) {
+        return deploy(newService(name).setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas)), constraints);
+    }
+
+    ClusterState createGlobalService(String name) {
+        return deploy(newService(name).setGlobal(GlobalMode.getDefaultInstance()), List.of());
+    }
+
+    private static Service.Builder newService(String name) {
+        return Service.newBuilder().setId(name).setName(name).setRevision(1);
+    }
+
+    private ClusterState deploy(Service.Builder service, List<String> constraints) {
+        Revision.Builder revision =
+                Revision.newBuilder().setServiceId(service.getId()).setNumber(service.getRevision());
+        revision.getTaskBuilder().getContainerBuilder().setImage("web:" + service.getRevision());
         revision.getTaskBuilder().getPlacementBuilder().addAllConstraints(constraints);
-        Service.Builder service = Service.newBuilder().setId(name).setName(name).setRevision(number);
-        service.getReplicatedBuilder().setReplicas(slots);
         service.getUpdateBuilder().setMonitor(Durations.fromSeconds(5)).getParallelismBuilder().setCount(LANES);
         step(List.of(Mutation.newBuilder().setPutRevision(revision).build(),
                 Mutation.newBuilder().setPutService(service).build()));

@@ -20,7 +20,7 @@ final class PortConnection implements AutoCloseable {
     private final InputStream in;
     private final OutputStream out;
     private final byte[] chunk = new byte[CHUNK_BYTES];
-    private volatile boolean writing;
+    private boolean hasInput;
 
     private PortConnection(Socket socket) throws IOException {
         this.socket = socket;
@@ -47,25 +47,21 @@ final class PortConnection implements AutoCloseable {
                 : TaskOutput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build();
     }
 
+    /**
+     * From the first data until the end of the input, closing resets the connection. A FIN would pass truncated input
+     * off as complete, and would never arrive behind data that the task does not read.
+     */
     void write(TaskInput input) throws IOException {
         if (input.getEnd()) {
+            socket.setSoLinger(false, 0);
             socket.shutdownOutput();
-        } else {
-            writing = true;
-            try {
-                input.getData().writeTo(out);
-            } finally {
-                writing = false;
-            }
+            return;
         }
-    }
-
-    /** Closes the connection; with a reset during a write, because a FIN would wait behind the unread data. */
-    void abort() throws IOException {
-        if (writing) {
+        if (!hasInput) {
+            hasInput = true;
             socket.setSoLinger(true, 0);
         }
-        socket.close();
+        input.getData().writeTo(out);
     }
 
     @Override

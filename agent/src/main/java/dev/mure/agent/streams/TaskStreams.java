@@ -106,7 +106,7 @@ public final class TaskStreams implements AutoCloseable {
         PortConnection connection = connections.get(streamId);
         if (connection != null) {
             try {
-                connection.abort();
+                connection.close();
             } catch (IOException e) {
                 log.debug("The connection of stream {} is already closed", streamId, e);
             }

@@ -1,6 +1,7 @@
 package dev.mure.agent.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerState;
@@ -21,6 +22,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -47,6 +49,35 @@ class TaskStreamsTest {
                 connection.setSoTimeout(60_000);
                 assertThat(connection.getInputStream().read()).isEqualTo(-1);
             }
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void resetsTheConnectionToTheTaskIfItsInputIsCutOff() throws Exception {
+        try (ForwardedPort port = new ForwardedPort(); Socket task = port.connect()) {
+            StreamObserver<TaskInput> input = port.manager.input.get();
+            input.onNext(TaskInput.newBuilder().setData(ByteString.copyFromUtf8("x")).build());
+            assertThat(task.getInputStream().read()).isEqualTo('x');
+
+            input.onError(Status.CANCELLED.asException());
+
+            assertThatExceptionOfType(SocketException.class).isThrownBy(() -> task.getInputStream().read());
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void deliversCompleteInputThatTheTaskReadsAfterTheStreamHasEnded() throws Exception {
+        byte[] data = new byte[8 * ForwardedPort.RECEIVE_BUFFER_BYTES];
+        try (ForwardedPort port = new ForwardedPort(); Socket task = port.connect()) {
+            StreamObserver<TaskInput> input = port.manager.input.get();
+            input.onNext(TaskInput.newBuilder().setData(ByteString.copyFrom(data)).build());
+            input.onNext(TaskInput.newBuilder().setEnd(true).build());
+            task.shutdownOutput();
+            port.manager.halfClosed.await();
+
+            assertThat(task.getInputStream().readAllBytes()).isEqualTo(data);
         }
     }
 
@@ -81,6 +112,41 @@ class TaskStreamsTest {
         }
     }
 
+    /** A task's port, with the agent's streams and a manager that they call. */
+    private static final class ForwardedPort implements AutoCloseable {
+        /** Small, so that unread input stays in the agent's socket. */
+        static final int RECEIVE_BUFFER_BYTES = 2_048;
+
+        private final Manager manager = new Manager();
+        private final String address = InProcessServerBuilder.generateName();
+        private final Server server = InProcessServerBuilder.forName(address).addService(manager).build();
+        private final NodeScope scope = new NodeScope("cluster", "node");
+        private final FakeRuntime runtime = new FakeRuntime();
+        private final TaskStreams streams =
+                new TaskStreams(runtime, () -> scope, name -> InProcessChannelBuilder.forName(name).build());
+
+        /** Opens a stream to the port, and returns the task's end of the connection. */
+        Socket connect() throws Exception {
+            server.start();
+            try (ServerSocket listener = new ServerSocket()) {
+                listener.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
+                listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+                runtime.addContainer(scope, "task", new ContainerState.Created());
+                runtime.setEndpoint("task", 80, (InetSocketAddress) listener.getLocalSocketAddress());
+                streams.open(OpenStream.newBuilder().setTaskId("task").setManagerAddress(address).setPort(80).build());
+                Socket task = listener.accept();
+                task.setSoTimeout(60_000);
+                return task;
+            }
+        }
+
+        @Override
+        public void close() {
+            streams.close();
+            server.shutdownNow();
+        }
+    }
+
     private static final class ReadsTwoChunks implements RunningCommand {
         private final Semaphore chunks = new Semaphore(2);
         private final CountDownLatch closed = new CountDownLatch(1);
@@ -107,6 +173,7 @@ class TaskStreamsTest {
                 StreamObserver<AgentStreamMessage> {
         private final CompletableFuture<StreamObserver<TaskInput>> input = new CompletableFuture<>();
         private final BlockingQueue<AgentStreamMessage> received = new LinkedBlockingQueue<>();
+        private final CountDownLatch halfClosed = new CountDownLatch(1);
 
         @Override
         public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> responses) {
@@ -126,7 +193,7 @@ class TaskStreamsTest {
 
         @Override
         public void onCompleted() {
-            // The test ends the call.
+            halfClosed.countDown();
         }
     }
 }

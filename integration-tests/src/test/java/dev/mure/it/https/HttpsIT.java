@@ -14,6 +14,7 @@ import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.traffic.RequestLoad;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureProcess;
 import dev.mure.lab.SystemCommand;
 import dev.mure.trust.Certificates;
 import io.grpc.CallOptions;
@@ -23,6 +24,8 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -140,8 +143,7 @@ class HttpsIT {
         }
     }
 
-    /** Avoids curl, whose versions 7.84 to 8.4 can corrupt such an upload, or hang. */
-    private String uploadOverHttp2(Path file) throws Exception {
+    private static SSLContext trustingTheCluster() throws Exception {
         KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
         roots.load(null, null);
         roots.setCertificateEntry("root", Certificates.parseAll(Files.readString(root())).getFirst());
@@ -149,6 +151,12 @@ class HttpsIT {
         trust.init(roots);
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, trust.getTrustManagers(), null);
+        return tls;
+    }
+
+    /** Avoids curl, whose versions 7.84 to 8.4 can corrupt such an upload, or hang. */
+    private String uploadOverHttp2(Path file) throws Exception {
+        SSLContext tls = trustingTheCluster();
         // The JDK sends no server name without a dot by itself.
         SSLParameters parameters = tls.getDefaultSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName("localhost")));
@@ -252,5 +260,33 @@ class HttpsIT {
         });
         assertThat(cluster.agent("a1").pid()).isEqualTo(agent);
         assertThat(cluster.taskProcesses()).isEqualTo(tasks);
+    }
+
+    /** A busy agent finds all requests waiting, and refuses them faster than it disposes of their streams. */
+    @Test
+    void aBurstOfStreamsThatAreReadAtOnceDoesNotEndTheAgent() throws Exception {
+        MureProcess agent = cluster.agent("a1");
+        SSLContext tls = trustingTheCluster();
+        Http2Headers request =
+                new DefaultHttp2Headers().method("GET").scheme("https").authority("quiet.localhost").path("/never");
+        for (int i = 0; i < 10; i++) {
+            request.add("cookie", "y".repeat(3_000));
+        }
+        try (StreamBurst burst = new StreamBurst()) {
+            for (int i = 0; i < 300; i++) {
+                burst.connect(tls, cluster.httpsPort());
+            }
+            agent.pause();
+            try {
+                burst.send(request, 150);
+            } finally {
+                agent.resume();
+            }
+            burst.awaitProcessed();
+        }
+
+        assertThat(agent.log()).doesNotContain("OutOf");
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions()
+                .untilAsserted(() -> assertThat(curl("--http2", url)).startsWith("client"));
     }
 }

@@ -21,7 +21,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the request of one HTTP/2 stream. */
+/** Serves the request of one HTTP/2 stream, and at its end releases it from {@link HttpBudget#streams}. */
 final class Http2Downstream extends Downstream {
     static final ChannelHandler CODEC = new Http2StreamFrameToHttpObjectCodec(true);
     private static final Pattern DEBIAN_12_GIT = Pattern.compile("git/2\\.39\\.[0-9]+");
@@ -39,15 +39,8 @@ final class Http2Downstream extends Downstream {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request && exchange == null) {
-            exchange = new ProxyExchange(this, request);
             ReferenceCountUtil.release(message);
-            if (!exchange.isAdmitted()) {
-                refuse();
-            } else if (startsUnreliableGitPush(request)) {
-                reset(Http2Error.HTTP_1_1_REQUIRED);
-            } else {
-                exchange.start();
-            }
+            onRequest(request);
         } else if (message instanceof HttpContent content && !(message instanceof HttpRequest) && exchange != null) {
             exchange.onRequestContent(content);
         } else {
@@ -55,6 +48,20 @@ final class Http2Downstream extends Downstream {
             if (message instanceof HttpRequest) {
                 reset(Http2Error.PROTOCOL_ERROR);
             }
+        }
+    }
+
+    private void onRequest(HttpRequest request) {
+        ProxyExchange candidate = new ProxyExchange(this, request);
+        if (!candidate.isAdmitted()) {
+            refuse(); // Keeps no reference: this handler outlives the stream, and the headers are not charged.
+            return;
+        }
+        exchange = candidate;
+        if (startsUnreliableGitPush(request)) {
+            reset(Http2Error.HTTP_1_1_REQUIRED);
+        } else {
+            candidate.start();
         }
     }
 
@@ -145,6 +152,7 @@ final class Http2Downstream extends Downstream {
             exchange.close();
         }
         timer.close();
+        connection.proxy.budget.streams.release(1);
     }
 
     @Override

@@ -65,14 +65,21 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
     private final class StreamInitializer extends ChannelInitializer<Http2StreamChannel> {
         @Override
         protected void initChannel(Http2StreamChannel stream) {
+            // Netty enforces the connection's limit only once the client has acknowledged the settings.
+            if (streams >= 2 * HttpLimits.STREAMS_PER_CONNECTION || !connection.proxy.budget.streams.tryAcquire(1)) {
+                abort();
+                return;
+            }
             streams++;
             var _ = stream.closeFuture().addListener(_ -> onStreamClosed());
             stream.pipeline().addLast(Http2Downstream.CODEC, new Http2Downstream(connection, stream));
-            // Netty enforces the limit only once the client has acknowledged the settings.
-            if (streams > 2 * HttpLimits.STREAMS_PER_CONNECTION) {
-                connection.reset();
-            }
         }
+    }
+
+    /** The GOAWAY keeps the codec from creating streams for the frames that have already been read. */
+    private void abort() {
+        var _ = connection.channel.write(new DefaultHttp2GoAwayFrame(Http2Error.ENHANCE_YOUR_CALM));
+        connection.reset();
     }
 
     private void onStreamClosed() {

@@ -53,6 +53,11 @@ final class HttpBudget {
     }
 
     final Quota heap;
+    /**
+     * Counts an HTTP/2 stream until Netty has disposed of it, which happens only after all connections have been read.
+     * Refused streams would pile up until then. The limit is above the number that {@link #heap} admits.
+     */
+    final Quota streams;
     final Quota handshakes = new Quota("TLS handshakes", HttpLimits.HANDSHAKES);
     private final Quota clients;
     private final Quota taskConnections;
@@ -71,6 +76,7 @@ final class HttpBudget {
         this.sharedLimiter = sharedLimiter;
         maxBufferBytes = Runtime.getRuntime().maxMemory() / 2;
         heap = new Quota("memory", Runtime.getRuntime().maxMemory() / 2);
+        streams = new Quota("HTTP/2 streams", heap.limit / REQUEST_COST);
         clients = new Quota("connections", Math.min(HttpLimits.CONNECTIONS, descriptors.maxHttpClients()));
         taskConnections = new Quota("connections to tasks",
                 Math.min(HttpLimits.CONNECTIONS, descriptors.maxHttpTaskConnections()));

@@ -76,7 +76,8 @@ class PublishedPortsIT {
     void noRequestIsLostInTheWavesOfALargeService() {
         MureCli mure = SHARED.get().cli();
         mure.run("service", "create", "--name", "large", "--replicas", "20", "--publish", "8082:80", "--drain-period",
-                "30s", "--update-monitor", "0s", "--update-parallelism", "2", "abrupt:1").succeeded();
+                "30s", "--update-monitor", "0s", "--update-min-healthy", "1s", "--update-parallelism", "2", "abrupt:1")
+                .succeeded();
         assertNoRequestIsLost(8082, () -> {
             for (String order : List.of("stop-first", "start-first")) {
                 mure.run("service", "update", "--force", "--update-order", order, "large").succeeded();

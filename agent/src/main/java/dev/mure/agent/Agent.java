@@ -91,6 +91,7 @@ final class Agent {
 
     /** Maximum wait at shutdown for accepted connections that have not reached their task yet. */
     private static final Duration PENDING_DIAL_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration FIRST_SESSION_TIMEOUT = Duration.ofSeconds(20);
 
     private final String nodeId;
     private final String nodeName;
@@ -159,8 +160,11 @@ final class Agent {
                         new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories)
                                 .orElse(List.of())))) {
             JoinResult joinResult = enrolment.enrol(managers());
+            boolean isNewNode = cluster.record().clusterId().isEmpty();
             recordJoin(joinResult);
-            notifySystemdReady();
+            if (!isNewNode) {
+                notifySystemdReady();
+            }
             NodeTls tls = new NodeTls(joinResult.credentials());
             SslContext sslContext = GrpcTls.client(tls);
             SslContext anonymousSslContext = GrpcTls.anonymousClient(tls);
@@ -203,6 +207,9 @@ final class Agent {
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
+            if (isNewNode) {
+                Thread.ofVirtual().name("first-session").start(() -> notifySystemdAfterFirstSession(session));
+            }
             Thread renewalThread = renewal.start(session::ownsNode);
             Optional<Thread> starterThread =
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
@@ -259,6 +266,16 @@ final class Agent {
             SystemdNotify.notifyReady();
         } catch (IOException e) {
             log.warn("{}", e.getMessage(), e);
+        }
+    }
+
+    /** {@code mure swarm init} and {@code join} return on this notice, and the next command expects a ready node. */
+    private static void notifySystemdAfterFirstSession(SessionClient session) {
+        try {
+            boolean _ = session.awaitFirstSession(FIRST_SESSION_TIMEOUT);
+            notifySystemdReady();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

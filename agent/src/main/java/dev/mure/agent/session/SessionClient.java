@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -79,6 +80,7 @@ public final class SessionClient {
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
     private final ReconnectSchedule schedule;
+    private final CountDownLatch firstSession = new CountDownLatch(1);
     private volatile boolean ownsNode;
 
     // Accessed only by the thread that calls run().
@@ -164,6 +166,11 @@ public final class SessionClient {
         return ownsNode;
     }
 
+    /** Waits until the cluster has committed a session of this process; returns false on timeout. Thread-safe. */
+    public boolean awaitFirstSession(Duration timeout) throws InterruptedException {
+        return firstSession.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
     private void adoptIfJoined() throws ContainerRuntimeException, InterruptedException {
         String stored = cluster.record().clusterId();
         if (!stored.isEmpty()) {
@@ -199,6 +206,7 @@ public final class SessionClient {
             joinCluster(manager, welcome.getClusterId());
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
             hadSession = true;
+            firstSession.countDown();
             pushedImages.onSessionStarted(manager);
             loggedFailures.clear();
             try {

@@ -32,6 +32,11 @@ nothing_answers() {
     await_step 2 1 'Active: failed'
     for node in 1 2 3; do do_step 3 "$node"; done
     await_step 4 1 "$online" '^Leader: +n'
+    # Until its agent is back or its grace period ends, a node is listed as ready, and its tasks may yet be moved.
+    for node in 1 2 3; do
+        await "$node" 'journalctl --no-pager "_SYSTEMD_INVOCATION_ID=$(systemctl show --value -p InvocationID mure-agent)"' \
+            'Session .* with manager' >/dev/null
+    done
     await_health 1
 }
 

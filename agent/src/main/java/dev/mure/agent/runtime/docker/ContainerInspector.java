@@ -65,21 +65,36 @@ final class ContainerInspector {
     /** Inspects a container; empty if it is gone. */
     Optional<ContainerInspection> inspect(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
-        Optional<ContainerInspection> found = inspectRaw(container);
-        return found.isPresent() && exitedWithEngine(found.get())
-                ? found.map(ContainerInspection::asLostWithEngine)
-                : found;
+        Optional<InspectContainerResponse> response = query(container);
+        if (response.isEmpty()) {
+            return Optional.empty();
+        }
+        ContainerInspection found =
+                parse(response.get(), localEngine && readinessProbe.isAwaitingListen(response.get(), Instant.now()));
+        return Optional.of(exitedWithEngine(found) ? found.asLostWithEngine() : found);
     }
 
-    /** Inspects a container without checking whether it exited with the engine. */
+    /** Inspects a container without checking whether it listens, or whether it exited with the engine. */
     Optional<ContainerInspection> inspectRaw(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
+        Optional<InspectContainerResponse> response = query(container);
+        return response.isEmpty() ? Optional.empty() : Optional.of(parse(response.get(), false));
+    }
+
+    private ContainerInspection parse(InspectContainerResponse response, boolean awaitingListen)
+            throws ContainerRuntimeException, InterruptedException {
         try {
-            InspectContainerResponse found = engine.call("inspect " + container.id(), QUERY_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.id()).exec());
-            return Optional.of(
-                    ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
-                            localEngine && containers.isEngineRootless()));
+            return ContainerInspection.of(response, awaitingListen, localEngine && containers.isEngineRootless());
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
+    private Optional<InspectContainerResponse> query(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            return Optional.of(engine.call("inspect " + container.id(), QUERY_TIMEOUT,
+                    docker -> docker.inspectContainerCmd(container.id()).exec()));
         } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();

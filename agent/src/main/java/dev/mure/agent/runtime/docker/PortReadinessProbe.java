@@ -6,10 +6,10 @@ import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.InternetProtocol;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.SocketTables;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +17,6 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,11 +45,6 @@ record PortReadinessProbe(Path proc, ImagePorts images) {
     /** Time after which a container counts as running even if it is not listening. */
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Set<String> BUILT_IN_NETWORKS = Set.of("bridge", "host", "none");
-    /**
-     * Matches a socket that listens on a non-loopback address. The engine's embedded name server listens on loopback.
-     */
-    private static final Pattern LISTENING_SOCKET =
-            Pattern.compile("(?m)^ *\\d+: (?!.{6}7F:)(?!0{24}01000000:)[0-9A-F]+:[0-9A-F]{4} [0-9A-F:]+ 0A ");
 
     boolean isAwaitingListen(InspectContainerResponse response, Instant now)
             throws ContainerRuntimeException, InterruptedException {
@@ -79,14 +73,14 @@ record PortReadinessProbe(Path proc, ImagePorts images) {
                 && Arrays.stream(exposed).anyMatch(port -> port.getProtocol() != InternetProtocol.UDP);
     }
 
-    /** True if the process listens, or if that cannot be determined, so that the task is not delayed. */
-    private boolean isListening(long pid) {
-        Path net = proc.resolve(Long.toString(pid)).resolve("net");
+    /**
+     * True if the process listens, or if that cannot be determined, so that the task is not delayed. Loopback does not
+     * count, because the engine's embedded name server listens there.
+     */
+    private boolean isListening(long pid) throws InterruptedException {
         try {
-            String sockets = Files.readString(net.resolve("tcp"));
-            return LISTENING_SOCKET.matcher(sockets).find()
-                    || (Files.exists(net.resolve("tcp6"))
-                            && LISTENING_SOCKET.matcher(Files.readString(net.resolve("tcp6"))).find());
+            return new SocketTables(proc.resolve(pid + "/net")).listeners().stream()
+                    .anyMatch(listener -> !listener.address().isLoopbackAddress());
         } catch (IOException e) {
             return true;
         }

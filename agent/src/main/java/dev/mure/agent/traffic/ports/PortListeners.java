@@ -154,7 +154,7 @@ public final class PortListeners implements AutoCloseable {
         }
     }
 
-    private static BindAddresses.BindFailure cause(Binding binding, Throwable failure) {
+    private static BindAddresses.BindFailure cause(Binding binding, Throwable failure) throws InterruptedException {
         return PortOwnerLookup.of(binding.port().protocol(), binding.port().number(), binding.address())
                 .map(owner -> new BindAddresses.BindFailure(binding, owner + " has it", true))
                 .orElseGet(() -> new BindAddresses.BindFailure(binding, String.valueOf(failure.getMessage()), false));

@@ -1,17 +1,15 @@
 package dev.mure.agent.traffic.ports;
 
+import dev.mure.agent.runtime.SocketTables;
+import dev.mure.agent.runtime.SocketTables.Socket;
+import dev.mure.agent.runtime.SocketTables.State;
 import dev.mure.v1.PortConfig.Protocol;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -24,13 +22,6 @@ final class PortOwnerLookup {
     private static final Logger log = LoggerFactory.getLogger(PortOwnerLookup.class);
 
     private static final Path PROC = Path.of("/proc");
-    private static final int LOCAL_ADDRESS = 1;
-    private static final int STATE = 3;
-    private static final int INODE = 9;
-    private static final int HEX_DIGITS_PER_INT = 8;
-    private static final String LISTEN_STATE = "0A";
-    /** The inode of a closed connection, which no process owns. */
-    private static final String NO_INODE = "0";
 
     private PortOwnerLookup() {}
 
@@ -41,44 +32,29 @@ final class PortOwnerLookup {
      * @param address the desired address, because the agent itself may use the port at other addresses; empty for all
      *     addresses
      */
-    static Optional<String> of(Protocol protocol, int port, Optional<InetAddress> address) {
-        List<String[]> sockets = new ArrayList<>();
-        for (String table : protocol == Protocol.UDP ? List.of("udp", "udp6") : List.of("tcp", "tcp6")) {
-            sockets.addAll(readSockets(PROC.resolve("self/net").resolve(table), port));
-        }
-        sockets.removeIf(socket -> address.isPresent() && !overlaps(socket[LOCAL_ADDRESS], address.get()));
+    static Optional<String> of(Protocol protocol, int port, Optional<InetAddress> address) throws InterruptedException {
+        List<Socket> sockets = readSockets(protocol).stream()
+                .filter(socket -> socket.port() == port && socket.inode() != 0)
+                .filter(socket -> address.isEmpty() || overlaps(socket.address(), address.get()))
+                .toList();
         if (sockets.isEmpty()) {
             return Optional.empty();
         }
-        boolean hasListener = sockets.stream().anyMatch(socket -> socket[STATE].equals(LISTEN_STATE));
+        boolean hasListener = sockets.stream().anyMatch(socket -> socket.state() == State.LISTENING);
         Set<String> socketLinks = sockets.stream()
-                .filter(socket -> !hasListener || socket[STATE].equals(LISTEN_STATE))
-                .map(socket -> "socket:[" + socket[INODE] + "]")
+                .filter(socket -> !hasListener || socket.state() == State.LISTENING)
+                .map(socket -> "socket:[" + socket.inode() + "]")
                 .collect(Collectors.toSet());
         return Optional.of(findOwner(socketLinks).orElse("another program"));
     }
 
-    /** The kernel prints an address as 32-bit integers in host byte order. */
-    private static boolean overlaps(String local, InetAddress desired) {
-        ByteBuffer bytes = ByteBuffer.allocate(local.indexOf(':') / 2).order(ByteOrder.nativeOrder());
-        for (int i = 0; bytes.hasRemaining(); i += HEX_DIGITS_PER_INT) {
-            bytes.putInt(Integer.parseUnsignedInt(local, i, i + HEX_DIGITS_PER_INT, 16));
-        }
-        try {
-            InetAddress bound = InetAddress.getByAddress(bytes.array());
-            return bound.isAnyLocalAddress() || desired.isAnyLocalAddress() || bound.equals(desired);
-        } catch (UnknownHostException e) {
-            throw new IllegalStateException(e);
-        }
+    private static boolean overlaps(InetAddress bound, InetAddress desired) {
+        return bound.isAnyLocalAddress() || desired.isAnyLocalAddress() || bound.equals(desired);
     }
 
-    private static List<String[]> readSockets(Path table, int port) {
-        String portSuffix = String.format(Locale.ROOT, ":%04X", port);
+    private static List<Socket> readSockets(Protocol protocol) throws InterruptedException {
         try {
-            return Files.readAllLines(table).stream()
-                    .map(line -> line.strip().split("\\s+", -1))
-                    .filter(socket -> socket[LOCAL_ADDRESS].endsWith(portSuffix) && !socket[INODE].equals(NO_INODE))
-                    .toList();
+            return new SocketTables(PROC.resolve("self/net")).sockets(protocol);
         } catch (IOException e) {
             log.debug("Cannot read the host's sockets", e);
             return List.of();

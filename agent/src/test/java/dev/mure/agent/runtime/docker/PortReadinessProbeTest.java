@@ -16,14 +16,14 @@ class PortReadinessProbeTest {
     private static final Instant STARTED = Instant.parse("2026-11-23T10:00:00Z");
     private static final String HEADER =
             "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid\n";
-    private static final String ENGINE_DNS =
-            "   0: 0B00007F:9C41 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
-    private static final String SERVER = "   1: 00000000:18EB 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
-    private static final String CLIENT = "   1: 0200A8C0:A0F2 0300A8C0:18EB 01 00000000:00000000 00:00000000     0\n";
+    private static final String TAIL = " 00000000:00000000 00:00000000 00000000     0        0 4711 1\n";
+    private static final String ENGINE_DNS = "   0: 0B00007F:9C41 00000000:0000 0A" + TAIL;
+    private static final String SERVER = "   1: 00000000:18EB 00000000:0000 0A" + TAIL;
+    private static final String CLIENT = "   1: 0200A8C0:A0F2 0300A8C0:18EB 01" + TAIL;
     private static final String SERVER_6 =
-            "   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A 00000000\n";
+            "   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A" + TAIL;
     private static final String LOOPBACK_6 =
-            "   0: 00000000000000000000000001000000:0050 00000000000000000000000000000000:0000 0A 00000000\n";
+            "   0: 00000000000000000000000001000000:0050 00000000000000000000000000000000:0000 0A" + TAIL;
 
     @TempDir
     private Path proc;

@@ -27,6 +27,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -73,7 +75,8 @@ public final class LocalTaskDialer {
     private final ServingTasks tasks;
     private final EndpointResolver endpoints;
     private final EnginePorts enginePorts;
-    private final Map<Endpoint, InetSocketAddress> addressCache = new ConcurrentHashMap<>();
+    /** Includes lookups in progress, so that all clients of a new task share one request to the engine. */
+    private final Map<Endpoint, CompletableFuture<InetSocketAddress>> addressCache = new ConcurrentHashMap<>();
 
     public LocalTaskDialer(ServingTasks tasks, EndpointResolver endpoints, EnginePorts enginePorts) {
         this.tasks = tasks;
@@ -131,12 +134,17 @@ public final class LocalTaskDialer {
         }
         Endpoint endpoint = new Endpoint(container.get(), protocol, port);
         CompletableFuture<Channel> connection = ProxyChannels.futureWithTimeout(TOTAL_TIMEOUT, loop);
-        InetSocketAddress address = addressCache.get(endpoint);
-        if (address != null) {
-            connect(loop, bootstrapFactory, endpoint, address, connection);
+        CompletableFuture<InetSocketAddress> address = addressOf(endpoint);
+        if (address.state() == Future.State.SUCCESS) {
+            connect(loop, bootstrapFactory, endpoint, address.resultNow(), connection);
         } else {
-            Thread.ofVirtual().name("endpoint-" + taskId)
-                    .start(() -> lookUp(loop, bootstrapFactory, endpoint, connection));
+            var _ = address.whenCompleteAsync((found, failure) -> {
+                if (failure != null) {
+                    connection.completeExceptionally(failure);
+                } else if (!connection.isDone()) {
+                    connect(loop, bootstrapFactory, endpoint, found, connection);
+                }
+            }, loop);
         }
         return connection;
     }
@@ -150,39 +158,39 @@ public final class LocalTaskDialer {
             return Optional.empty();
         }
         try {
-            return Optional.of(lookUp(new Endpoint(container.get(), port.getProtocol(), port.getTargetPort())));
-        } catch (IOException | ContainerRuntimeException e) {
+            return Optional
+                    .of(addressOf(new Endpoint(container.get(), port.getProtocol(), port.getTargetPort())).get());
+        } catch (ExecutionException e) {
             log.debug("No route to task {}", taskId, e);
             return Optional.empty();
         }
     }
 
-    private InetSocketAddress lookUp(Endpoint endpoint)
-            throws IOException, ContainerRuntimeException, InterruptedException {
-        InetSocketAddress address = addressCache.get(endpoint);
-        if (address == null) {
-            address = endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
-                    .orElseThrow(() -> new IOException("task " + endpoint.container.taskId()
-                            + " can't be reached at port " + endpoint.port
-                            + ": it was started before that port was published, or its network is unreachable"));
-            if (addressCache.size() >= MAX_CACHE_SIZE) {
-                addressCache.clear(); // Most entries are for exited tasks.
-            }
-            addressCache.put(endpoint, address);
+    private CompletableFuture<InetSocketAddress> addressOf(Endpoint endpoint) {
+        CompletableFuture<InetSocketAddress> cached = addressCache.get(endpoint);
+        if (cached != null && !cached.isCompletedExceptionally()) {
+            return cached;
         }
-        return address;
+        if (addressCache.size() >= MAX_CACHE_SIZE) {
+            addressCache.clear(); // Most entries are for exited tasks.
+        }
+        return addressCache.compute(endpoint,
+                (_, current) -> current == null || current.isCompletedExceptionally() ? lookUp(endpoint) : current);
     }
 
-    private void lookUp(EventLoop loop, Function<InetSocketAddress, Bootstrap> bootstrapFactory, Endpoint endpoint,
-            CompletableFuture<Channel> connection) {
-        try {
-            InetSocketAddress address = lookUp(endpoint);
-            loop.execute(() -> connect(loop, bootstrapFactory, endpoint, address, connection));
-        } catch (IOException | ContainerRuntimeException | RuntimeException e) {
-            loop.execute(() -> connection.completeExceptionally(e));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private CompletableFuture<InetSocketAddress> lookUp(Endpoint endpoint) {
+        CompletableFuture<InetSocketAddress> address = new CompletableFuture<>();
+        Thread.ofVirtual().name("endpoint-" + endpoint.container.taskId()).start(() -> {
+            try {
+                address.complete(endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
+                        .orElseThrow(() -> new IOException("task " + endpoint.container.taskId()
+                                + " can't be reached at port " + endpoint.port
+                                + ": it was started before that port was published, or its network is unreachable")));
+            } catch (IOException | ContainerRuntimeException | InterruptedException | RuntimeException e) {
+                address.completeExceptionally(e);
+            }
+        });
+        return address;
     }
 
     private void connect(EventLoop loop, Function<InetSocketAddress, Bootstrap> bootstrapFactory, Endpoint endpoint,

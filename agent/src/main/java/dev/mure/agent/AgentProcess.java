@@ -2,6 +2,7 @@ package dev.mure.agent;
 
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.node.DataDirectory;
+import dev.mure.node.template.GoDuration;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import java.io.IOException;
 import java.nio.channels.FileLock;
@@ -21,10 +22,12 @@ final class AgentProcess {
     private static final Logger log = LoggerFactory.getLogger(AgentProcess.class);
 
     /**
-     * Maximum time for everything to stop except connections to published ports. Applies to those too if the node has
-     * left the swarm.
+     * Maximum time for everything to stop except connections to published ports. Exceeds the sum of the steps' own
+     * timeouts, because halting resets those connections.
      */
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
+    /** Applies if the node has left the swarm, or too many processes are draining. */
+    private static final Duration SHORT_DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * Maximum number of processes that drain alongside their successors, because each holds the memory of a whole
@@ -55,7 +58,7 @@ final class AgentProcess {
     void run(FileLock lock) throws WrongClusterException, EnrolmentRejectedException, IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "agent-signal"));
         shell.onStopRequested(this::stopAgent);
-        Duration timeout = STOP_TIMEOUT;
+        Duration timeout = SHORT_DRAIN_TIMEOUT;
         try (lock) {
             agent.run();
         } catch (InterruptedException e) {
@@ -67,7 +70,7 @@ final class AgentProcess {
         shell.exit();
         Optional<FileLock> permit = acquireDrainPermit(directory);
         try {
-            agent.drainConnections(permit.isPresent() ? timeout : STOP_TIMEOUT);
+            agent.drainConnections(permit.isPresent() ? timeout : SHORT_DRAIN_TIMEOUT);
         } catch (InterruptedException e) {
             log.info("Drain interrupted; closing the remaining forwarded connections");
         } finally {
@@ -106,6 +109,8 @@ final class AgentProcess {
         mainThread.interrupt();
         try {
             if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                log.warn("The agent has not stopped within {}; exiting, which resets its connections",
+                        GoDuration.format(STOP_TIMEOUT));
                 Runtime.getRuntime().halt(0);
             }
         } catch (InterruptedException e) {

@@ -13,6 +13,7 @@ import dev.mure.manager.notifications.NotificationSender;
 import dev.mure.manager.operations.stack.StackController;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
+import dev.mure.manager.planning.TermStart;
 import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.BatchLog;
@@ -123,7 +124,8 @@ final class LeaderTasks implements LeadershipListener {
     @Override
     public void onTermOpened(LeaderTerm term) {
         log.info("Became leader in term {}", term.number());
-        leadership.startTerm(() -> new LeaderLoop(term.number(), random.nextLong(), logDecorator.apply(term::submit),
+        TermStart start = new TermStart(random.nextLong(), member.isColdStart());
+        leadership.startTerm(() -> new LeaderLoop(term.number(), start, logDecorator.apply(term::submit),
                 member.feed().current(),
                 member.feed()::now, () -> ProtoTime.toTimestamp(Instant.now()), planning,
                 () -> term.close("the leader loop exited")));

@@ -27,6 +27,7 @@ import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.ServerCredentials;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
@@ -302,6 +303,14 @@ class ManagerStoredFormatsTest {
                 .getRetainedList()).hasSize(1);
         assertThat(saved.records().toList()).allSatisfy(
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
+    }
+
+    @Test
+    void readsABackupAfterAColdStart() throws Exception {
+        Cluster saved = readBackup("cold-start.mure").cluster().orElseThrow();
+
+        assertThat(saved.getColdStartClockMillis()).isPositive().isEqualTo(saved.getLeaderSinceClockMillis());
+        assertThat(UnknownFields.findFirst("it", saved)).isEmpty();
     }
 
     private static ContainerSpec container(ClusterState state, String service) {

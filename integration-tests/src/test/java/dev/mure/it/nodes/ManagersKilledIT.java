@@ -60,6 +60,25 @@ class ManagersKilledIT {
         cluster.awaitReady();
     }
 
+    /** It gives the agents, whose hosts may be booting too, a longer grace period. */
+    @Test
+    void onlyTheFirstLeaderAfterAFullRestartRecordsAColdStart() {
+        ClusterHarness cluster = SHARED.get();
+        long before = coldStartMillis(cluster);
+        cluster.managers().forEach(manager -> manager.process().kill());
+        cluster.restore();
+        long coldStart = coldStartMillis(cluster);
+        assertThat(coldStart).isGreaterThan(before);
+
+        cluster.awaitLeader().process().kill();
+        cluster.control().create(Specs.service("after-failover", "redis:3.0.6", 0));
+        assertThat(coldStartMillis(cluster)).isEqualTo(coldStart);
+    }
+
+    private static long coldStartMillis(ClusterHarness cluster) {
+        return cluster.reader().cluster().getCluster().getColdStartClockMillis();
+    }
+
     @Test
     void restartedFollowerCatchesUp() throws Exception {
         ClusterHarness cluster = SHARED.get();

@@ -445,6 +445,12 @@ public final class Scenario {
         return this;
     }
 
+    /** Simulates the first leader after all managers were down. */
+    public Scenario coldStart() {
+        return commit(new TermStart(1, true).mutations(state(), now()).stream().map(Mutation::toBuilder)
+                .toArray(Mutation.Builder[]::new)).leaderChange();
+    }
+
     public long now() {
         return leader.now();
     }

@@ -79,7 +79,7 @@ final class AffectedSessions {
     private static Optional<Cluster> settings(ClusterState state) {
         return state.cluster().map(cluster -> cluster.toBuilder().clearMeta().clearLeaderSinceClockMillis()
                 .clearHistory().clearEncryption().clearAgentsAwaitedUntilClockMillis().clearRemovedNodes()
-                .clearClientCertificates().clearSettledRoutes().build());
+                .clearColdStartClockMillis().clearClientCertificates().clearSettledRoutes().build());
     }
 
     private static String managerAddress(ClusterState state, String nodeId) {

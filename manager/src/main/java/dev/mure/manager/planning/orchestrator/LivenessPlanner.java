@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  *
  * <p>The loss and its state time are recorded in the state, so a leader change alone never marks a node down. A new
  * leader grants the full grace period to sessions that were lost before its term, because agents cannot reconnect
- * without a leader. After a restore from a backup, previously connected agents get much longer. If the agent's host
- * closed the session instead of just going silent, the grace period is tripled.
+ * without a leader. After a cold start of the managers or a restore from a backup, previously connected agents get much
+ * longer. If the agent's host closed the session instead of just going silent, the grace period is tripled.
  *
  * <p>No node is marked down during a {@link ReconnectStorm}.
  */
@@ -38,6 +38,8 @@ final class LivenessPlanner implements Planner {
      * cause the very disruption that this avoids.
      */
     private static final long RESTART_GRACE_FACTOR = 3;
+    /** Hosts boot at different speeds, and the first agent to return would otherwise get all tasks, for good. */
+    private static final long COLD_START_GRACE_FACTOR = 6;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
@@ -96,7 +98,7 @@ final class LivenessPlanner implements Planner {
         // Agents that found no leader have backed off for up to a window.
         long start = Math.max(graceStartMillis(state, session),
                 leaderSinceMillis(state) + ReconnectStorm.window(state).toMillis());
-        return Math.max(start + graceMillis(state, session), restoreDeadlineMillis(state, session));
+        return Math.max(start + graceMillis(state, session), returnDeadlineMillis(state, session));
     }
 
     /**
@@ -118,19 +120,28 @@ final class LivenessPlanner implements Planner {
     }
 
     /**
-     * Returns the extended deadline after a restore. An agent of a former manager must first find one of the new
-     * managers, which depends on its operator.
+     * Returns the extended deadline after a restore or a cold start. An agent of a former manager must first find one
+     * of the new managers, which depends on its operator.
      */
-    private static long restoreDeadlineMillis(ClusterState state, Session session) {
-        boolean ofFormerManager = state.node(session.getManagerId()).filter(Node::hasManager).isEmpty();
-        return ofFormerManager ? state.cluster().map(Cluster::getAgentsAwaitedUntilClockMillis).orElse(0L) : 0;
+    private static long returnDeadlineMillis(ClusterState state, Session session) {
+        Cluster cluster = state.cluster().orElseGet(Cluster::getDefaultInstance);
+        if (state.node(session.getManagerId()).filter(Node::hasManager).isEmpty()) {
+            return cluster.getAgentsAwaitedUntilClockMillis();
+        }
+        if (session.getOpenedClockMillis() < cluster.getColdStartClockMillis()) {
+            return cluster.getColdStartClockMillis() + COLD_START_GRACE_FACTOR * graceMillis(state);
+        }
+        return 0;
     }
 
     private static long graceMillis(ClusterState state, Session session) {
-        long grace = state.cluster()
+        return session.getEndedByAgent() ? RESTART_GRACE_FACTOR * graceMillis(state) : graceMillis(state);
+    }
+
+    private static long graceMillis(ClusterState state) {
+        return state.cluster()
                 .filter(Cluster::hasNodeGrace)
                 .map(cluster -> StateTime.millis(cluster.getNodeGrace()))
                 .orElse(DEFAULT_GRACE_MILLIS);
-        return session.getEndedByAgent() ? RESTART_GRACE_FACTOR * grace : grace;
     }
 }

@@ -4,14 +4,12 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
+import dev.mure.manager.planning.TermStart;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
-import dev.mure.v1.Cluster;
-import dev.mure.v1.LeaderElected;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.time.Duration;
@@ -59,7 +57,7 @@ public final class LeaderLoop implements AutoCloseable {
     private static final long STARTUP_POLL_MILLIS = 2;
 
     private final long term;
-    private final long leadershipId;
+    private final TermStart termStart;
     private final BatchLog batchLog;
     private final LongSupplier stateClock;
     private final Supplier<Timestamp> wallClock;
@@ -78,17 +76,16 @@ public final class LeaderLoop implements AutoCloseable {
     /**
      * Creates the loop for a newly opened term; {@link #start} starts it.
      *
-     * @param leadershipId a random number, which identifies this leadership in the history
-    * @param initialState the state with everything applied that was committed before the term
+     * @param initialState the state with everything applied that was committed before the term
      * @param stateClock the state clock in milliseconds
      * @param wallClock wall time, for display and for the schedules of jobs
      * @param stepDown requests a new leader election from Raft; called at most once, must not block
      */
-    public LeaderLoop(long term, long leadershipId, BatchLog batchLog, ClusterState initialState,
+    public LeaderLoop(long term, TermStart termStart, BatchLog batchLog, ClusterState initialState,
             LongSupplier stateClock,
             Supplier<Timestamp> wallClock, PlanningRound planning, Runnable stepDown) {
         this.term = term;
-        this.leadershipId = leadershipId;
+        this.termStart = termStart;
         this.batchLog = batchLog;
         this.pending = initialState;
         this.stateClock = stateClock;
@@ -150,13 +147,10 @@ public final class LeaderLoop implements AutoCloseable {
      */
     private PendingEntry firstEntry() {
         PendingEntry first = newEntry();
-        if (pending.cluster().isPresent()) {
-            // Not a field of LeaderElected, which older managers would apply without it.
-            Cluster cluster = History.withLeadership(pending.cluster().get(), leadershipId, pending.index() + 1);
-            appendWithoutPlanning(newTransaction(now())
-                    .addMutations(Mutation.newBuilder().setPutCluster(cluster))
-                    .addMutations(Mutation.newBuilder().setLeaderElected(LeaderElected.getDefaultInstance()))
-                    .build(), first);
+        long now = now();
+        List<Mutation> mutations = termStart.mutations(pending, now);
+        if (!mutations.isEmpty()) {
+            appendWithoutPlanning(newTransaction(now).addAllMutations(mutations).build(), first);
         }
         return first;
     }

@@ -78,6 +78,7 @@ public final class RaftMember implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final FatalErrorSignal fatalSignal = new FatalErrorSignal();
     private final LongAdder leaderChanges = new LongAdder();
+    private final ColdStartDetector coldStart = new ColdStartDetector();
     private final PeerTimeouts peerTimeouts = new PeerTimeouts();
     private final PeerHistories histories;
     private final DataKeys keys;
@@ -231,6 +232,11 @@ public final class RaftMember implements AutoCloseable {
      */
     public long leaderChanges() {
         return leaderChanges.sum();
+    }
+
+    /** True if no leader that this process has seen has written anything yet. */
+    public boolean isColdStart() {
+        return coldStart.isColdStart();
     }
 
     /** Returns Ratis' metrics for this member. */
@@ -584,6 +590,7 @@ public final class RaftMember implements AutoCloseable {
         @Override
         public void onLeaderFound() {
             leaderChanges.increment();
+            coldStart.onLeaderFound(currentTerm());
             leadership.onLeaderFound();
             connections.refresh();
             // A new leader may be about to continue another history than this member's.
@@ -598,6 +605,11 @@ public final class RaftMember implements AutoCloseable {
         @Override
         public void onApplied(TermIndex entry) {
             appliedIndex.onApplied(entry, server.flushIndex());
+        }
+
+        @Override
+        public void onWriteApplied(long term) {
+            coldStart.onWriteApplied(term);
         }
 
         @Override

@@ -80,6 +80,9 @@ final class ReplicatedState extends BaseStateMachine {
         /** Called when an entry, or a snapshot up to that entry, has been applied. */
         void onApplied(TermIndex entry);
 
+        /** Called when the state has been changed by an entry, or loaded from a snapshot, of that term. */
+        void onWriteApplied(long term);
+
         /** Called when a membership configuration has been committed. */
         void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration);
 
@@ -245,6 +248,7 @@ final class ReplicatedState extends BaseStateMachine {
         try {
             ClusterState state = snapshots.read(snapshot);
             setLastAppliedTermIndex(snapshot.position());
+            observer.onWriteApplied(snapshot.position().getTerm());
             feed.onRestored(state, snapshot.position().getIndex());
             writer.onRestored();
         } catch (UnsupportedEntryException e) {
@@ -279,6 +283,7 @@ final class ReplicatedState extends BaseStateMachine {
         ApplyResult applied = apply(entry, localProposal);
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         observer.onApplied(TermIndex.valueOf(entry));
+        observer.onWriteApplied(entry.getTerm());
         feed.onApplied(applied.state(), applied.delta(), entry.getIndex(), localProposal.isPresent());
         writer.onApplied(applied.state(), TermIndex.valueOf(entry), entry.getSerializedSize());
         localProposal.ifPresent(proposal -> proposal.onApplied(applied.results(), applied.state().index()));

@@ -97,6 +97,25 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
+    @Test
+    void afterAColdStartSlowHostsKeepTheirTasksEvenThroughALeaderChange() {
+        Scenario web = withManager(Scenario.nodes(3)).create("v1", 3).settle().advance(60_000).coldStart();
+        nodes(1, 3).forEach(web::sessionLost);
+        web.advance(2_000).nodeUp("n2").leaderChange().advance(25_000).nodeUp("n3").advance(2_999);
+        assertThat(countDown(web)).isZero();
+        assertThat(web.state().tasks()).hasSize(3);
+
+        assertThat(stateOf(web.advance(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
+        assertThat(countDown(web)).isOne();
+    }
+
+    @Test
+    void afterAColdStartAnAgentThatHasReturnedGetsTheNormalGracePeriod() {
+        Scenario cluster = withManager(Scenario.nodes(1)).advance(60_000).coldStart().sessionLost("n1");
+        cluster.advance(1_000).nodeUp("n1").sessionLost("n1").advance(5_000);
+        assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+    }
+
     /** The window of 155 nodes is one second. All sessions are on one manager. */
     @ParameterizedTest(name = "of {0} nodes, {1} lost and {2} others reconnected: down after {3} ms")
     @CsvSource({"155, 1, 29, 5000", "155, 40, 4, 5000", "155, 1, 30, 13000", "155, 40, 5, 13000", "155, 155, 0, 9000",
@@ -177,12 +196,17 @@ class LivenessPlannerTest {
 
     @Test
     void afterARestoreAnAgentOfACurrentManagerGetsTheNormalGracePeriod() {
-        Scenario cluster = Scenario.nodes(1).commit(Mutation.newBuilder()
-                .setPutNode(PutNode.newBuilder().setId("m1").setName("m1").setAvailability(Node.Availability.ACTIVE)),
-                managerRole("m1"));
+        Scenario cluster = withManager(Scenario.nodes(1));
         long start = cluster.state().clockMillis();
         cluster.updateCluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).nodeDown("n1");
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+    }
+
+    /** Adds the manager that holds all sessions. */
+    private static Scenario withManager(Scenario cluster) {
+        return cluster.commit(Mutation.newBuilder()
+                .setPutNode(PutNode.newBuilder().setId("m1").setName("m1").setAvailability(Node.Availability.ACTIVE)),
+                managerRole("m1"));
     }
 
     private static Mutation.Builder managerRole(String node) {

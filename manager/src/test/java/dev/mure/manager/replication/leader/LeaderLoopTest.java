@@ -10,6 +10,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.PlanningRound;
+import dev.mure.manager.planning.TermStart;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.store.Applier;
@@ -429,7 +430,7 @@ class LeaderLoopTest {
     }
 
     private void startLeading(Planner... planners) {
-        leadership.startTerm(() -> new LeaderLoop(7, 77, this::submit, applied, clock::get,
+        leadership.startTerm(() -> new LeaderLoop(7, new TermStart(77, false), this::submit, applied, clock::get,
                 Timestamp::getDefaultInstance, new PlanningRound(List.of(planners)), steppedDown::countDown));
     }
 

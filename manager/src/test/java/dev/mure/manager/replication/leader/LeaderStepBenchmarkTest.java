@@ -4,6 +4,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.TermStart;
 import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.store.Applier;
@@ -72,7 +73,7 @@ class LeaderStepBenchmarkTest {
         AtomicLong ids = new AtomicLong();
         TermDecisions leadership = new TermDecisions();
         try (ExecutorService log = Executors.newSingleThreadExecutor()) {
-            leadership.startTerm(() -> new LeaderLoop(1, 1,
+            leadership.startTerm(() -> new LeaderLoop(1, new TermStart(1, false),
                     _ -> CompletableFuture.supplyAsync(() -> new CommitOutcome.Applied(List.of(), 0), log),
                     initialState, timer::startStep, Timestamp::getDefaultInstance,
                     new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet())), () -> {}));

@@ -199,6 +199,9 @@ class PoisonEntryTest {
         public void onApplied(TermIndex entry) {}
 
         @Override
+        public void onWriteApplied(long term) {}
+
+        @Override
         public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {}
 
         @Override

@@ -46,6 +46,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     /** Long, because each change of the membership requires a new session with the managers. */
     private static final Duration MEMBERSHIP_POLL_INTERVAL = Duration.ofMinutes(1);
     private static final Duration FIRST_POLL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration FIRST_ROUTES_TIMEOUT = Duration.ofSeconds(10);
 
     private record Components(TaskRegistry tasks, IngressProxy ingress) {}
 
@@ -60,6 +61,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private volatile NetworkMembership membership =
             NetworkMembership.newBuilder().setTrouble("the agent has not checked yet").build();
     private final CountDownLatch firstPoll = new CountDownLatch(1);
+    private final CountDownLatch firstRoutesApplied = new CountDownLatch(1);
+    private volatile boolean awaitedFirstRoutes;
     private final Thread membershipPoller =
             Thread.ofVirtual().name("network-membership")
                     .unstarted(new RestartingLoop(this::pollMembership, log::error));
@@ -108,6 +111,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
                 networks.apply(new NetworkTable(table.mesh(), List.copyOf(table.services().values())));
         portRules.ifPresent(rules -> rules.applyRoutes(table));
         return applied.thenRun(() -> {
+            firstRoutesApplied.countDown();
             listenForDns();
             portRules.ifPresent(PortRules::resync);
             if (networks.meshAddress().isPresent()
@@ -116,6 +120,16 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
                 containers.ifPresent(AttachedContainerWatcher::start);
             }
         });
+    }
+
+    /** A session delivers the assignments first, and with them the stops that were decided while no agent ran. */
+    @Override
+    public void awaitCurrentRoutes() throws InterruptedException {
+        if (portRules.isPresent() && !awaitedFirstRoutes) {
+            boolean _ = firstRoutesApplied.await(FIRST_ROUTES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            components.orElseThrow().ingress.awaitPorts();
+            awaitedFirstRoutes = true;
+        }
     }
 
     /** Returns the standalone containers in attachable networks; empty while they are unknown. Does not block. */

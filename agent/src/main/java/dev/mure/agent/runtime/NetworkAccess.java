@@ -20,6 +20,12 @@ public interface NetworkAccess {
      */
     NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException;
 
+    /**
+     * Blocks, for a limited time, while the kernel may still forward traffic to tasks by the rules of an earlier agent.
+     * Must be called before a container that receives traffic is stopped.
+     */
+    default void awaitCurrentRoutes() throws InterruptedException {}
+
     /** Reports that a network has disappeared from the engine, so that it is recreated soon. Does not block. */
     default void onNetworkMissing() {}
 

@@ -3,6 +3,7 @@ package dev.mure.agent.task;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.OpenConnections;
 import java.time.Duration;
 import java.util.Optional;
@@ -27,10 +28,11 @@ final class StopCall {
      *     receives none
      * @param onDone called on another thread; must not block
      */
-    static StopCall start(String taskId, ContainerRuntime runtime, ContainerRef container,
+    static StopCall start(String taskId, ContainerRuntime runtime, NetworkAccess networks, ContainerRef container,
             Optional<Supplier<Duration>> drain, Duration grace, Runnable onDone) {
         FutureTask<Boolean> call = new FutureTask<>(() -> {
             if (drain.isPresent() && !grace.isZero()) {
+                networks.awaitCurrentRoutes();
                 Optional<OpenConnections> connections = runtime.openConnections(container);
                 if (connections.isPresent()) {
                     connections.get().awaitDrained(drain.get());

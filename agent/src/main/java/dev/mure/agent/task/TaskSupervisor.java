@@ -201,7 +201,7 @@ final class TaskSupervisor implements Runnable {
         Duration residual = task.residualDrain();
         boolean receivesTraffic =
                 assignment.getEndpointPortsCount() > 0 || assignment.getAddressesCount() > 0 || residual.isPositive();
-        StopCall call = StopCall.start(task.taskId(), runtime, task.container(),
+        StopCall call = StopCall.start(task.taskId(), runtime, networks, task.container(),
                 receivesTraffic ? Optional.of(() -> drainPeriod(residual)) : Optional.empty(), gracePeriod(),
                 task::wake);
         try {

@@ -170,6 +170,11 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         }
     }
 
+    /** Waits briefly until the ports of the last routes are open. */
+    public void awaitPorts() throws InterruptedException {
+        listeners.reconcileNow();
+    }
+
     /** Starts the tunnel server. Published ports are opened when the first routes arrive. */
     public void start() throws InterruptedException {
         tunnelListeners.start(TUNNEL_START_TIMEOUT);

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -45,6 +46,8 @@ abstract class SupervisionTestBase {
     final List<String> volumeReports = new CopyOnWriteArrayList<>();
     /** Called when the engine reports a missing network. */
     volatile Runnable onMissingNetwork = () -> {};
+    /** A task that gets traffic takes a permit before it is stopped. */
+    final Semaphore currentRoutes = new Semaphore(Integer.MAX_VALUE);
     volatile PushedImageProvider pushedImages = PushedImageProvider.NONE;
     TaskRegistry registry;
 
@@ -71,6 +74,11 @@ abstract class SupervisionTestBase {
             @Override
             public NetworkAttachments attach(Assignment task) {
                 return NetworkAttachments.NONE;
+            }
+
+            @Override
+            public void awaitCurrentRoutes() throws InterruptedException {
+                currentRoutes.acquire();
             }
 
             @Override

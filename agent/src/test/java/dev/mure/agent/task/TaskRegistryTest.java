@@ -470,6 +470,23 @@ class TaskRegistryTest extends SupervisionTestBase {
         }
     }
 
+    @Test
+    void stopsATaskThatGetsTrafficOnlyOnceTheNodeHasCurrentRoutes() throws Exception {
+        registry.adopt("cluster");
+        run("web");
+        run("worker");
+        int _ = currentRoutes.drainPermits();
+
+        drain("web", 0);
+        assign("worker", TaskState.TASK_STATE_SHUTDOWN);
+        awaitState("worker", TaskState.TASK_STATE_SHUTDOWN);
+        await().atMost(TIMEOUT).until(currentRoutes::hasQueuedThreads);
+        assertThat(runtime.calls()).doesNotContain("stop web");
+
+        currentRoutes.release();
+        awaitState("web", TaskState.TASK_STATE_SHUTDOWN);
+    }
+
     private void drain(String taskId, int seconds) {
         registry.apply(changed(assignment(taskId, TaskState.TASK_STATE_SHUTDOWN).toBuilder()
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(80))

@@ -3,6 +3,7 @@ package dev.mure.it.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.ClusterHarness;
@@ -13,6 +14,8 @@ import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.Task;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,6 +100,29 @@ class NetworksIT {
         cluster.agents().forEach(NetworksIT::awaitPong);
         cluster.agents().forEach(MureProcess::start);
         assertConnectionSurvivesRestart(cluster.agent("a2"));
+        service.remove();
+    }
+
+    /** Until the new agent listens, the kernel forwards clients to the task that it is told to stop. */
+    @Test
+    void anAgentThatFindsItsTaskReplacedStopsItWithoutLosingRequests() {
+        ServiceLifecycle service = new ServiceLifecycle(cluster, ServiceLifecycle.Workload.CONTAINER);
+        service.create();
+        ObservedService web = new ObservedService(cluster, "web");
+        Task replaced = web.runningTasks(1).getFirst();
+        MureProcess agent = cluster.agent(cluster.reader().nodes().stream().map(NodeView::getNode)
+                .filter(node -> node.getId().equals(replaced.getNodeId())).findFirst().orElseThrow().getName());
+        awaitPong(agent);
+        try (RequestLoad load = RequestLoad.toRedis(HOSTS.network(), 8080, List.of(agent.name()), 4)) {
+            agent.terminate();
+            web.awaitTask("the successor runs", task -> task.getSlot() == replaced.getSlot()
+                    && !task.getId().equals(replaced.getId()) && ObservedService.isRunning(task));
+            agent.start();
+            web.awaitStoppedTasksExited();
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(10);
+        }
         service.remove();
     }
 

@@ -295,7 +295,7 @@ final class Invariants {
         }
         Service service = after.service(revision.getServiceId()).orElseThrow();
         CurrentSpec current = new CurrentSpec(after, service);
-        // A scheduled job's next run may begin in the same step.
+        // A scheduled job's next run may begin in the same step, and prune the tasks of the last one.
         CurrentSpec earlier = new CurrentSpec(before, before.service(service.getId()).orElseThrow());
         List<Slot> slots = Slot.existingOf(after, service.getId());
         assertThat(slots).as("slots of the stable revision").isNotEmpty();
@@ -304,7 +304,11 @@ final class Invariants {
             assertThat(slots).hasSize(service.getReplicated().getReplicas());
         }
         for (Slot slot : slots) {
-            assertThat(slot.tasks()).as("tasks in slot " + slot.number() + " of a stable revision")
+            List<Task> tasks = new ArrayList<>(slot.tasks());
+            Slot.of(before, slot.id()).tasks().stream()
+                    .filter(task -> after.task(task.getId()).isEmpty() && EffectiveTaskState.hasSucceeded(before, task))
+                    .forEach(tasks::add);
+            assertThat(tasks).as("tasks in slot " + slot.number() + " of a stable revision")
                     .filteredOn(task -> current.isUpToDate(task) || earlier.isInCurrentRun(task))
                     .anyMatch(task -> EffectiveTaskState.hasSucceeded(after, task)
                             || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)

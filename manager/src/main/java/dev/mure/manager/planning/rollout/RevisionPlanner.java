@@ -6,6 +6,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
@@ -54,7 +55,8 @@ public final class RevisionPlanner implements Planner {
                 reportedVolumes(changedSlots, current.get())
                         .ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
             }
-            if (!current.get().getStable() && isIdle(state, service)) {
+            // A timeout removes the pending slots of a global job, and the others may all have completed.
+            if (!current.get().getStable() && isIdle(state, service) && !RunTimers.hasTimedOut(state, service)) {
                 markIfStable(state, service, next, nowMillis, plan);
             }
             Revision updated = next.build();

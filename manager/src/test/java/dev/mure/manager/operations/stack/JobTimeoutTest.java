@@ -11,7 +11,9 @@ import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.DiscreteResource;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.GenericResource;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.Node;
 import dev.mure.v1.ReplicatedJobMode;
@@ -171,6 +173,24 @@ class JobTimeoutTest {
 
         assertThat(view().getTimeoutError()).startsWith(TIMED_OUT + "; last error: no suitable node");
         assertThat(tasks()).isEmpty();
+    }
+
+    @Test
+    void aTimeoutThatRemovesAPendingSlotDoesNotMakeTheRevisionStable() throws RejectedException {
+        GenericResource gpu = GenericResource.newBuilder()
+                .setDiscreteResourceSpec(DiscreteResource.newBuilder().setKind("gpu").setValue(1)).build();
+        cluster.declareResources("n1", gpu);
+        create("sync:1", spec -> {
+            spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder().addGenericResources(gpu);
+            return limited(global(spec));
+        });
+        stack.completeJob("sync");
+        assertThat(states()).containsExactlyInAnyOrder(TaskState.TASK_STATE_COMPLETE, TaskState.TASK_STATE_PENDING);
+
+        pass(11);
+
+        assertThat(states()).containsExactly(TaskState.TASK_STATE_COMPLETE);
+        assertThat(stack.state().currentRevision(job()).orElseThrow().getStable()).isFalse();
     }
 
     @Test

@@ -8,7 +8,7 @@ import dev.mure.v1.Mutation;
 import java.util.List;
 
 /**
- * What a new leader records in its first entry.
+ * Builds the mutations of a new leader's first log entry, which record its id, its start time and a cold start.
  *
  * @param leadershipId a random number, which identifies this leadership in the history
  * @param cold true if the cluster has had no working leader since this manager started, as after a power cut

@@ -112,7 +112,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         routes = table;
         updateDnsTable();
         CompletableFuture<Void> applied =
-                networks.apply(new NetworkTable(table.mesh(), List.copyOf(table.services().values())));
+                networks.apply(NetworkTable.of(table));
+        networks.watchDeadNodes(table);
         portRules.ifPresent(rules -> rules.applyRoutes(table));
         return applied.thenRun(() -> {
             firstRoutesApplied.countDown();

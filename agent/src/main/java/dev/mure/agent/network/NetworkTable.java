@@ -1,5 +1,6 @@
 package dev.mure.agent.network;
 
+import dev.mure.agent.routes.RouteTable;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.Route;
@@ -12,6 +13,10 @@ public record NetworkTable(Mesh mesh, List<Route> routes) {
 
     public NetworkTable {
         routes = List.copyOf(routes);
+    }
+
+    public static NetworkTable of(RouteTable table) {
+        return new NetworkTable(table.mesh(), List.copyOf(table.services().values()));
     }
 
     /** Returns the nodes that are expected to respond; none if the manager is too old to tell. */

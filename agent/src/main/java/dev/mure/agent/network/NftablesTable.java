@@ -84,12 +84,13 @@ final class NftablesTable {
      */
     private void deleteFlows(String address) throws IOException, InterruptedException {
         if (commands.isInstalled("conntrack")) {
-            deleteFlows("-p", "udp", "-r", address);
-            deleteFlows("-p", "tcp", "--state", "SYN_SENT", "-r", address);
+            deleteFlows(commands, "-p", "udp", "-r", address);
+            deleteFlows(commands, "-p", "tcp", "--state", "SYN_SENT", "-r", address);
         }
     }
 
-    private void deleteFlows(String... filter) throws IOException, InterruptedException {
+    /** Deletes the conntrack entries that match the filter, if there are any. */
+    static void deleteFlows(CommandRunner commands, String... filter) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("conntrack", "-D"));
         command.addAll(List.of(filter));
         try {

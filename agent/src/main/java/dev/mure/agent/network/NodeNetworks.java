@@ -1,5 +1,6 @@
 package dev.mure.agent.network;
 
+import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.node.Deadline;
@@ -61,6 +62,7 @@ public final class NodeNetworks implements AutoCloseable {
     private final NetworkReadiness readiness;
     private final KernelConfigurator kernel;
     private final Optional<NetworkMonitor> monitor;
+    private final Optional<DeadNodeFlows> deadNodeFlows;
     private Optional<ReconcileLoop> monitorLoop = Optional.empty();
     private volatile Optional<Loops> loops = Optional.empty();
     private volatile Optional<NetworkTable> table = Optional.empty();
@@ -91,6 +93,7 @@ public final class NodeNetworks implements AutoCloseable {
         this.bridges = engine.map(EngineBridges::new);
         this.readiness = new NetworkReadiness(settings, commands, engine);
         this.kernel = new KernelConfigurator(commands, settings);
+        this.deadNodeFlows = engine.map(local -> new DeadNodeFlows(commands, local::processesByAddress));
         this.monitor = engine.map(local -> new NetworkMonitor(commands, settings.device(), local::bridges));
     }
 
@@ -157,6 +160,13 @@ public final class NodeNetworks implements AutoCloseable {
         tableUpdated = new CompletableFuture<>();
         previousSignal.complete(null);
         return done;
+    }
+
+    /** Ends the containers' connections to tasks that these routes have replaced, once their node is dead. */
+    public synchronized void watchDeadNodes(RouteTable routes) {
+        if (loops.isPresent()) {
+            deadNodeFlows.ifPresent(flows -> flows.applyRoutes(routes));
+        }
     }
 
     private void reconcileKernel() throws IOException, InterruptedException {
@@ -311,6 +321,7 @@ public final class NodeNetworks implements AutoCloseable {
     private synchronized void stop() {
         stopped = true;
         monitorLoop.ifPresent(ReconcileLoop::close);
+        deadNodeFlows.ifPresent(DeadNodeFlows::close);
         loops.ifPresent(running -> {
             running.engine.close();
             running.kernel.close();

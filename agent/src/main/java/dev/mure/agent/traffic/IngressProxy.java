@@ -2,6 +2,7 @@ package dev.mure.agent.traffic;
 
 import dev.mure.agent.network.PortLocator;
 import dev.mure.agent.network.TransparentReturnPath;
+import dev.mure.agent.routes.NodeProbes;
 import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
@@ -14,6 +15,7 @@ import dev.mure.agent.traffic.ports.LocalAddresses;
 import dev.mure.agent.traffic.ports.PortListeners;
 import dev.mure.agent.traffic.ports.PortTable;
 import dev.mure.agent.traffic.ports.PublishedPort;
+import dev.mure.agent.traffic.ports.RemoteConnections;
 import dev.mure.agent.traffic.ports.TaskDialer;
 import dev.mure.agent.traffic.ports.TcpProxy;
 import dev.mure.agent.traffic.ports.TransparentDialer;
@@ -72,6 +74,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
             new DefaultThreadFactory("traffic", true), NioIoHandler.newFactory());
     /** The event loops for ports that preserve client addresses. Their threads start with the first such port. */
     private final Optional<EventLoopGroup> transparentLoops;
+    private final NodeProbes nodeProbes = new NodeProbes(this::hasTasksOn);
     private final LoadBalancer loadBalancer;
     private final LocalTaskDialer localDialer;
     private final TunnelServer tunnelServer;
@@ -108,14 +111,15 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
         flowLimiter = new FlowLimiter(budget);
         this.nodeId = nodeId;
-        loadBalancer = new LoadBalancer(nodeId);
-        Predicate<String> isRemoved = node -> loadBalancer.table().routes().removedNodes().contains(node);
+        loadBalancer = new LoadBalancer(nodeId, nodeProbes::isSilent);
+        Predicate<String> isRemoved = node -> routes().removedNodes().contains(node);
         tunnelServer =
                 new TunnelServer(loops, TunnelTls.server(tls), localDialer, isRemoved, connectionLimiter, flowLimiter);
         tunnelListeners = new TunnelListeners(tunnelServer, options, managers);
         tunnelDialer = new TunnelDialer(TunnelTls.client(tls), isRemoved);
         TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, tunnelDialer,
-                new MeshDialer(nodeId, () -> loadBalancer.table().routes()));
+                new MeshDialer(nodeId, this::routes),
+                new RemoteConnections(loops.next(), this::routes, nodeProbes));
         TcpProxy tcpProxy =
                 new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
         UdpProxy udpProxy = new UdpProxy(loops, loadBalancer, taskDialer, flowLimiter);
@@ -138,6 +142,14 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                     ? udpProxy.listen(binding)
                     : (port.preservesClientAddress() ? transparentProxy : tcpProxy).listen(binding);
         });
+    }
+
+    private RouteTable routes() {
+        return loadBalancer.table().routes();
+    }
+
+    private boolean hasTasksOn(String node) {
+        return routes().currentTasks().stream().anyMatch(task -> task.getNodeId().equals(node));
     }
 
     /**
@@ -285,6 +297,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     /** Closes all proxied connections. */
     @Override
     public void close() {
+        nodeProbes.close();
         listeners.close();
         tunnelListeners.close();
         if (httpProxy.isPresent()) {

@@ -228,7 +228,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
         return container.getId().substring(0, SHORT_ID_LENGTH);
     }
 
-    private static List<ContainerNetwork> endpoints(Container container) {
+    static List<ContainerNetwork> endpoints(Container container) {
         return Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks)
                 .map(byName -> List.copyOf(new TreeMap<>(byName).values())).orElse(List.of());
     }

@@ -2,6 +2,8 @@ package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.CreateNetworkCmd;
+import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /** Manages the networks of an engine, which other nodes and users may share. */
 public final class DockerNetworks implements AutoCloseable {
@@ -103,6 +106,36 @@ public final class DockerNetworks implements AutoCloseable {
             });
         } catch (EngineApiException e) {
             throw failure("networks can't be listed", e);
+        }
+    }
+
+    /** Returns the main process of the running container with each address, where there is one. */
+    public Map<String, Long> processesByAddress(Set<String> addresses)
+            throws ContainerRuntimeException, InterruptedException {
+        Map<String, Long> processes = new HashMap<>();
+        try {
+            for (Container container : engine.call("list containers", QUERY_TIMEOUT,
+                    docker -> docker.listContainersCmd().exec())) {
+                for (ContainerNetwork endpoint : AttachedContainerWatcher.endpoints(container)) {
+                    String ip = Objects.requireNonNullElse(endpoint.getIpAddress(), "");
+                    if (addresses.contains(ip)) {
+                        processOf(container).ifPresent(pid -> processes.put(ip, pid));
+                    }
+                }
+            }
+        } catch (EngineApiException e) {
+            throw failure("containers can't be listed", e);
+        }
+        return processes;
+    }
+
+    private Optional<Long> processOf(Container container) throws ContainerRuntimeException, InterruptedException {
+        try {
+            return Optional.ofNullable(engine.call("inspect container", QUERY_TIMEOUT,
+                    docker -> docker.inspectContainerCmd(container.getId()).exec()).getState().getPidLong())
+                    .filter(pid -> pid > 0);
+        } catch (EngineApiException e) {
+            return Optional.empty(); // It was removed.
         }
     }
 

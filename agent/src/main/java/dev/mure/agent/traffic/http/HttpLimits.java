@@ -25,6 +25,8 @@ final class HttpLimits {
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
     /** For a request that makes no progress, unless its domain sets another; also for a client that does not read. */
     static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(60);
+    /** While a response is late, its task's node is checked this often. */
+    static final Duration NODE_CHECK_INTERVAL = Duration.ofSeconds(2);
     /** For discarding the body of a request that already has its response. Closing at once could destroy that. */
     static final Duration LINGER_TIMEOUT = Duration.ofSeconds(5);
     /** A client that finishes sending this soon after its request still waits for the response. Later, it has left. */

@@ -27,6 +27,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +78,7 @@ final class ProxyExchange {
     private Routing.@Nullable Forward route;
     private Optional<Visitor> visitor = Optional.empty();
     private @Nullable Upstream upstream;
-    private String taskId = "";
+    private RouteTarget target = RouteTarget.getDefaultInstance();
     private @Nullable RequestAttempt attempt;
     /** Each counts one error, however many of its tasks refuse the request and however often. */
     private Set<Long> refusingRevisions = Set.of();
@@ -183,8 +184,8 @@ final class ProxyExchange {
                 tried -> state == State.CONNECTING && !mayBeAbandoned()
                         ? proxy.loadBalancer.select(site.domain(), tried, revisions)
                         : new Selection.Unavailable(),
-                (target, port) -> pool.acquire(target, port, protocol(), reuse)
-                        .whenComplete((_, failure) -> countIfRefused(target, failure)),
+                (task, port) -> pool.acquire(task, port, protocol(), reuse)
+                        .whenComplete((_, failure) -> countIfRefused(task, failure)),
                 this::onConnected);
     }
 
@@ -193,11 +194,11 @@ final class ProxyExchange {
         return clientHalfClosed && System.nanoTime() - halfClosedNanos >= HttpLimits.HALF_CLOSE_WINDOW.toNanos();
     }
 
-    private void countIfRefused(RouteTarget target, @Nullable Throwable failure) {
-        if (TaskRefusedException.isCauseOf(failure) && !refusingRevisions.contains(target.getRevision())) {
+    private void countIfRefused(RouteTarget task, @Nullable Throwable failure) {
+        if (TaskRefusedException.isCauseOf(failure) && !refusingRevisions.contains(task.getRevision())) {
             refusingRevisions = new HashSet<>(refusingRevisions);
-            refusingRevisions.add(target.getRevision());
-            proxy.counters.of(target).ifPresent(task -> task.revision().countRefusal(visitor));
+            refusingRevisions.add(task.getRevision());
+            proxy.counters.of(task).ifPresent(counter -> counter.revision().countRefusal(visitor));
         }
     }
 
@@ -216,12 +217,12 @@ final class ProxyExchange {
     private void send(Upstream task, Selection.Target selection) {
         state = State.AWAITING_RESPONSE;
         upstream = task;
-        taskId = selection.target().getTaskId();
+        target = selection.target();
         attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
                 () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
-        client.timer.restart(site().timeout());
+        awaitResponse(site().timeout());
         String uri = Objects.requireNonNull(route).target().uri();
         task.write(hasBody
                 ? new DefaultHttpRequest(HttpVersion.HTTP_1_1, request.method(), uri, request.headers())
@@ -271,7 +272,7 @@ final class ProxyExchange {
         Upstream task = upstream;
         if (task != null && !body.isEmpty() && (requestComplete || task.channel().isWritable())) {
             if (state == State.AWAITING_RESPONSE) {
-                client.timer.restart(site().timeout());
+                awaitResponse(site().timeout());
                 Objects.requireNonNull(attempt).onRequestSent();
             }
             task.write(body.take());
@@ -360,7 +361,7 @@ final class ProxyExchange {
         client.timer.suspend();
         if (next == State.UPGRADED || ProxyHeaders.isEventStream(head.headers())) {
             stream = true;
-            proxy.streams(client.channel).add(taskId, this);
+            proxy.streams(client.channel).add(target.getTaskId(), this);
         }
         visitor.ifPresent(known -> known.addCookie(head.headers(), Objects.requireNonNull(route).secure()));
         if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
@@ -457,7 +458,7 @@ final class ProxyExchange {
      * server does not understand an upgrade.
      */
     private void countBrokenConnection() {
-        if (proxy.hosts().hasTarget(taskId)
+        if (proxy.hosts().hasTarget(target.getTaskId())
                 && !(upgrade.isPresent() && site().domain().getProtocol() == Domain.Protocol.H2C)) {
             Objects.requireNonNull(attempt).countError();
         }
@@ -473,7 +474,29 @@ final class ProxyExchange {
         }
     }
 
+    private void awaitResponse(Duration timeout) {
+        client.timer.restart(
+                timeout.compareTo(HttpLimits.NODE_CHECK_INTERVAL) < 0 ? timeout : HttpLimits.NODE_CHECK_INTERVAL);
+    }
+
+    /** On a pooled connection, nothing else shows that the task's node has died. */
+    private void onResponseLate(Duration remaining) {
+        if (proxy.pool(client.channel).dialer().checkNode(target) && isRetryable()
+                && proxy.loadBalancer.hasResponsiveTarget(site().domain())) {
+            retry();
+        } else {
+            awaitResponse(remaining);
+        }
+    }
+
     void onTimeout() {
+        if (state == State.AWAITING_RESPONSE) {
+            Duration remaining = site().timeout().minus(Objects.requireNonNull(attempt).elapsed());
+            if (remaining.isPositive()) {
+                onResponseLate(remaining);
+                return;
+            }
+        }
         boolean waitsForTask = state == State.AWAITING_RESPONSE
                 && (requestComplete || !Objects.requireNonNull(upstream).channel().isWritable());
         if (waitsForTask) {
@@ -519,7 +542,7 @@ final class ProxyExchange {
         state = State.ENDED;
         if (stream) {
             stream = false;
-            proxy.streams(client.channel).remove(taskId, this);
+            proxy.streams(client.channel).remove(target.getTaskId(), this);
         }
         body.discard();
         if (route != null && site().domain().getAccessLog()) {

@@ -48,6 +48,7 @@ public final class LoadBalancer {
     private record PendingDrain(Set<TaskKey> tasks, CompletableFuture<Void> drained) {}
 
     private final String nodeId;
+    private final Predicate<String> isSilent;
     private final ReentrantLock lock = new ReentrantLock();
     // Guarded by lock.
     private final Map<TaskKey, Integer> inFlight = new HashMap<>();
@@ -64,8 +65,10 @@ public final class LoadBalancer {
     // Written under lock, read without it.
     private volatile PortTable table = PortTable.EMPTY;
 
-    public LoadBalancer(String nodeId) {
+    /** @param isSilent tests whether a node has stopped responding, so that its tasks are only a last resort */
+    public LoadBalancer(String nodeId, Predicate<String> isSilent) {
         this.nodeId = nodeId;
+        this.isSilent = isSilent;
     }
 
     public PortTable table() {
@@ -135,8 +138,10 @@ public final class LoadBalancer {
         List<RouteTarget> targets = destination.route().getTargetsList();
         Function<List<RouteTarget>, Optional<RouteTarget>> selectAmong = candidates -> TargetSelector.select(candidates,
                 counter, candidate -> !tried.contains(candidate.getTaskId()) && isReachable(candidate, destination),
-                candidate -> penalizedUntil.containsKey(candidate.getTaskId()));
-        Optional<RouteTarget> target = preferred.map(filter -> targets.stream().filter(filter).toList())
+                candidate -> penalizedUntil.containsKey(candidate.getTaskId()) || isSilent.test(candidate.getNodeId()));
+        Optional<RouteTarget> target = preferred
+                .map(filter -> targets.stream().filter(filter).filter(task -> !isSilent.test(task.getNodeId()))
+                        .toList())
                 .flatMap(selectAmong)
                 .or(() -> selectAmong.apply(targets))
                 .or(() -> destination.route().getDisconnectedList().stream()
@@ -149,6 +154,13 @@ public final class LoadBalancer {
         }
         inFlight.merge(new TaskKey(serviceId, target.get().getTaskId()), 1, Integer::sum);
         return new Selection.Target(serviceId, target.get(), destination.targetPortOf(target.get()));
+    }
+
+    /** Returns true if the domain has a task on a node that is not silent. */
+    public boolean hasResponsiveTarget(Domain domain) {
+        return table.destinationOf(domain).stream()
+                .flatMap(destination -> destination.route().getTargetsList().stream())
+                .anyMatch(target -> !isSilent.test(target.getNodeId()));
     }
 
     /** Returns true if an earlier selection is still valid under the current routes. */

@@ -24,8 +24,11 @@ public final class TaskDialer implements TcpProxy.Dialer {
     private final TunnelDialer tunnelDialer;
     private final MeshDialer meshDialer;
     private final DatagramTunnelPool datagramTunnels;
+    private final RemoteConnections remoteConnections;
 
-    public TaskDialer(String nodeId, LocalTaskDialer localDialer, TunnelDialer tunnelDialer, MeshDialer meshDialer) {
+    public TaskDialer(String nodeId, LocalTaskDialer localDialer, TunnelDialer tunnelDialer, MeshDialer meshDialer,
+            RemoteConnections remoteConnections) {
+        this.remoteConnections = remoteConnections;
         this.nodeId = nodeId;
         this.localDialer = localDialer;
         this.tunnelDialer = tunnelDialer;
@@ -43,7 +46,12 @@ public final class TaskDialer implements TcpProxy.Dialer {
         return connect(loop, target, port, true);
     }
 
-    /** Tests whether the task's node can be reached, by opening a connection to the task. The future never fails. */
+    /** Has the machine of a remote task probed, and returns true if it is known to be dead. Does not block. */
+    public boolean checkNode(RouteTarget target) {
+        return !isLocal(target) && remoteConnections.checkNode(target);
+    }
+
+    /** Tests whether the task's agent can be reached, by opening a connection to the task. The future never fails. */
     public CompletableFuture<Boolean> isNodeReachable(EventLoop loop, RouteTarget target, int port) {
         if (isLocal(target)) {
             return CompletableFuture.completedFuture(true);
@@ -61,6 +69,20 @@ public final class TaskDialer implements TcpProxy.Dialer {
         if (isLocal(target)) {
             return localDialer.connect(loop, target.getTaskId(), port);
         }
+        CompletableFuture<Channel> connection = new CompletableFuture<>();
+        var _ = connectRemotely(loop, target, port, withNotices).whenComplete((channel, failure) -> {
+            if (failure == null) {
+                remoteConnections.add(channel, target);
+            } else if (!TaskRefusedException.isCauseOf(failure)) {
+                remoteConnections.onConnectFailed(target);
+            }
+            complete(connection, channel, failure);
+        });
+        return connection;
+    }
+
+    private CompletableFuture<Channel> connectRemotely(EventLoop loop, RouteTarget target, int port,
+            boolean withNotices) {
         if (target.getTrafficAddress().isEmpty()) {
             return meshDialer.connect(loop, target, port);
         }
@@ -99,6 +121,7 @@ public final class TaskDialer implements TcpProxy.Dialer {
         if (isLocal(target) || channel.pipeline().get(TunnelConnection.class) == null) {
             ProxyChannels.close(channel);
         } else {
+            remoteConnections.remove(channel);
             TunnelDialer.release(channel);
         }
     }

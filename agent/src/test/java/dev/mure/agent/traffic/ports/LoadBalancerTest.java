@@ -12,17 +12,21 @@ import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.TargetPort;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class LoadBalancerTest {
 
     private static final PublishedPort PORT = new PublishedPort(PortConfig.Protocol.TCP, "", 8080, false);
 
-    private final LoadBalancer balancer = new LoadBalancer("here");
+    private final Set<String> silentNodes = new HashSet<>();
+    private final LoadBalancer balancer = new LoadBalancer("here", silentNodes::contains);
 
     @Test
     void acknowledgesRoutesOnceNoConnectionToARemovedTaskIsInFlight() {
@@ -173,5 +177,26 @@ class LoadBalancerTest {
         return PortTable.of(new RouteTable(Map.of("web", route.setServiceId("web")
                 .addPorts(IngressPort.newBuilder().setPublishedPort(8080).setTargetPort(80)).build()), Set.of(),
                 Mesh.getDefaultInstance()));
+    }
+
+    @Test
+    void aSilentNodeIsOnlyALastResortEvenForThePreferredRevision() {
+        Domain domain = Domain.newBuilder().setName("a.test").setTarget(80).build();
+        assertThat(balancer.applyRoutes(table(Route.newBuilder().addDomains(domain).addTargets(target("alive"))
+                .addTargets(target("dead").setNodeId("there").setTrafficAddress("there:7373"))))).isDone();
+        Optional<Predicate<RouteTarget>> preferDead = Optional.of(task -> task.getTaskId().equals("dead"));
+        silentNodes.add("there");
+
+        for (Optional<Predicate<RouteTarget>> preferred : List.of(preferDead,
+                Optional.<Predicate<RouteTarget>>empty())) {
+            for (int i = 0; i < 2; i++) {
+                assertThat(((Selection.Target) balancer.select(domain, Set.of(), preferred)).target().getTaskId())
+                        .isEqualTo("alive");
+            }
+        }
+        assertThat(balancer.select(domain, Set.of("alive"), Optional.empty())).isInstanceOf(Selection.Target.class);
+        assertThat(balancer.hasResponsiveTarget(domain)).isTrue();
+        silentNodes.add("here");
+        assertThat(balancer.hasResponsiveTarget(domain)).isFalse();
     }
 }

@@ -1,0 +1,70 @@
+package dev.mure.manager.planning.explain;
+
+import com.google.common.base.Suppliers;
+import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.NewTask;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.SessionContinuity;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.scheduler.Scheduler;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
+import dev.mure.manager.state.store.SlotIndex;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Node;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.Urgency;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Finds the services whose replicas all run on one node, although replacing them would spread them. */
+final class PiledReplicas {
+
+    /** A node that has only just returned may be flapping, or about to be rebooted again. */
+    private static final long MIN_READY_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    private final ClusterState state;
+    private final long nowMillis;
+    private final Supplier<Function<Task, Optional<Node>>> scheduler;
+
+    PiledReplicas(ClusterState state, long nowMillis) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+        scheduler = Suppliers.memoize(() -> Scheduler.bestNodes(state, nowMillis));
+    }
+
+    Optional<Cause> of(Service service) {
+        SlotIndex slots = state.slotIndex(service.getId());
+        if (!service.hasReplicated() || service.hasJob() || slots.steadyCount() < 2 || !slots.unsteady().isEmpty()
+                || state.liveTasksByNode(service.getId()).size() != 1
+                || state.rollout(service.getId()).filter(PiledReplicas::isUnfinished).isPresent()) {
+            return Optional.empty();
+        }
+        Task task = state.tasksOfService(service.getId()).stream().filter(TaskStates::isRunning).findFirst()
+                .orElseThrow();
+        if (!Eviction.isMovable(state, task)) {
+            return Optional.empty();
+        }
+        Task replacement = NewTask.heldBack(() -> "", new SlotId(service.getId(), task.getSlot()),
+                service.getRevision(), Optional.of(task)).build();
+        return scheduler.get().apply(replacement)
+                .filter(node -> !node.getId().equals(task.getNodeId()) && isSettled(node))
+                .map(node -> new Cause(ProblemKind.REPLICAS_NOT_SPREAD, Urgency.URGENCY_WAITS,
+                        "all " + slots.steadyCount() + " replicas run on " + Advice.nodeName(state, task)
+                                + ", although " + node.getName() + " could run one",
+                        () -> Advice.restart("spread them with a rolling restart", service)));
+    }
+
+    private static boolean isUnfinished(Rollout rollout) {
+        return RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout);
+    }
+
+    private boolean isSettled(Node node) {
+        return SessionContinuity.isConnected(node, nowMillis) && !NodeConditions.hasDiskFault(node)
+                && nowMillis - SessionContinuity.connectedSinceMillis(node) >= MIN_READY_MILLIS;
+    }
+}

@@ -1,0 +1,36 @@
+package dev.mure.manager.state.store;
+
+import dev.mure.v1.HostCondition;
+import dev.mure.v1.Node;
+import java.util.List;
+
+/** Reads what agents report about their machines. */
+public final class NodeConditions {
+
+    private NodeConditions() {}
+
+    /** True from when the node's machine starts to shut down until its next agent connects. */
+    public static boolean isShuttingDown(Node node) {
+        return node.getDescription().getShuttingDown();
+    }
+
+    /** True if a user has set the node active, and its machine is not shutting down. */
+    public static boolean isActive(Node node) {
+        return node.getAvailability() == Node.Availability.ACTIVE && !isShuttingDown(node);
+    }
+
+    /** True if tasks are leaving the node: all of them after a user's drain, or the movable ones before a shutdown. */
+    public static boolean isDraining(Node node) {
+        return node.getAvailability() == Node.Availability.DRAIN || isShuttingDown(node);
+    }
+
+    /** Returns the disk faults that the node's agent has last reported. */
+    public static List<HostCondition.DiskFault> diskFaults(Node node) {
+        return node.getDescription().getConditionsList().stream().filter(HostCondition::hasDiskFault)
+                .map(HostCondition::getDiskFault).toList();
+    }
+
+    public static boolean hasDiskFault(Node node) {
+        return node.getDescription().getConditionsCount() > 0 && !diskFaults(node).isEmpty();
+    }
+}

@@ -8,6 +8,7 @@ import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
@@ -45,7 +46,6 @@ import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinResult;
-import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
@@ -53,7 +53,6 @@ import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.NodeDescription;
-import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -63,7 +62,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -108,8 +106,10 @@ final class Agent {
     private final Optional<DockerSocketProxy> dockerProxy;
     private final Optional<ManagerStarter> managerStarter;
     private final SecureRandom random = new SecureRandom();
+    private final DiskMonitor disks = new DiskMonitor();
     private final HostDevices devices = new HostDevices(Path.of("/"), System::nanoTime);
     private volatile Optional<IngressProxy> ingressToDrain = Optional.empty();
+    private volatile Optional<ShutdownHandover> handover = Optional.empty();
 
     /**
      * Creates an agent without starting it.
@@ -147,6 +147,7 @@ final class Agent {
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         try (runtime;
                 cluster;
+                disks;
                 TaskNetworking networks =
                         new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId));
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
@@ -154,11 +155,11 @@ final class Agent {
                         runtime.access(), InstantSource.system());
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, pushedImages, outbox,
                         SupervisionSettings.defaults(), cluster.record().isCleanedUp(nodeId),
-                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(failedLogs));
+                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(failedLogs),
+                        disks);
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
-                        new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories)
-                                .orElse(List.of())))) {
+                        new DataDisks(engine::dataDirectories))) {
             JoinResult joinResult = enrolment.enrol(managers());
             boolean isNewNode = cluster.record().clusterId().isEmpty();
             recordJoin(joinResult);
@@ -167,7 +168,8 @@ final class Agent {
             }
             NodeTls tls = new NodeTls(joinResult.credentials());
             SslContext sslContext = GrpcTls.client(tls);
-            SslContext anonymousSslContext = GrpcTls.anonymousClient(tls);
+            ManagerCalls calls = new ManagerCalls(sslContext, this::managers);
+            ManagerCalls anonymousCalls = new ManagerCalls(GrpcTls.anonymousClient(tls), this::managers);
             TaskStreams streams = new TaskStreams(runtime,
                     () -> new NodeScope(cluster.record().clusterId(), nodeId),
                     address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES),
@@ -176,17 +178,18 @@ final class Agent {
                     tasks::pushedImagesInUse);
             CredentialRenewal renewal =
                     new CredentialRenewal(enrolment.directory(), tls,
-                            request -> callAnyManager(sslContext, channel -> RenewalCall.send(channel, request)),
-                            request -> callAnyManager(anonymousSslContext,
+                            request -> calls.callOne(channel -> RenewalCall.send(channel, request)),
+                            request -> anonymousCalls.callOne(
                                     channel -> ReissueCall.send(channel, nodeId, request)),
-                            root -> callAnyManager(sslContext, channel -> {
+                            root -> calls.callOne(channel -> {
                                 ConfirmationCall.send(channel, root);
                                 return root;
                             }), random);
-            SwarmLeaver leaver = new SwarmLeaver(tasks, stopped -> leave(sslContext, stopped),
+            SwarmLeaver leaver = new SwarmLeaver(tasks, stopped -> leave(calls, stopped),
                     Thread.currentThread()::interrupt);
             engine.awaitFirstPoll(ENGINE_TIMEOUT);
             images.start();
+            disks.start(stateDirectory, engine::dataDirectories, tasks::onDiskHung);
             log.info("Node {} ({}) joining via {}", nodeId, nodeName, String.join(", ", joinAddresses));
             NodeDescription hostDescription = describeHost();
             IngressProxy ingress = new IngressProxy(nodeId, tls,
@@ -215,6 +218,7 @@ final class Agent {
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
                             .start(new RestartingLoop(starter::run, log::error)));
             ingressToDrain = Optional.of(ingress);
+            handover = Optional.of(new ShutdownHandover(calls::handover));
             try (streams; volumes; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
                 volumes.start();
                 adminServer.start();
@@ -331,36 +335,18 @@ final class Agent {
         }
     }
 
-    /** An RPC to a manager. */
-    private interface ManagerCall<R> {
-        R invoke(Channel channel) throws IOException;
-    }
-
-    private <R> R callAnyManager(SslContext sslContext, ManagerCall<R> call) throws IOException {
-        List<String> managers = managers();
-        ManagedChannel channel = dial(sslContext, managers.get(random.nextInt(managers.size())));
-        try {
-            return call.invoke(channel);
-        } finally {
-            channel.shutdownNow();
-        }
-    }
-
-    private LeaveClusterResponse leave(SslContext sslContext, boolean stopped) throws IOException {
+    private LeaveClusterResponse leave(ManagerCalls calls, boolean stopped) throws IOException {
         if (!cluster.record().refusedAs(nodeId).isEmpty()) {
             throw new IOException("this machine is a clone, and would make its original leave");
         }
-        List<String> managers = managers();
-        Collections.shuffle(managers, random);
-        String lastError = "no manager is known";
-        for (String manager : managers) {
-            try {
-                return LeaveCall.send(sslContext, manager, stopped);
-            } catch (IOException e) {
-                lastError = manager + " answers " + e.getMessage();
-            }
+        return calls.leave(stopped);
+    }
+
+    /** Has other nodes take over, for at most the timeout, if the agent is stopped because the machine shuts down. */
+    void handOverIfShuttingDown(Duration timeout) throws InterruptedException {
+        if (timeout.isPositive() && handover.isPresent() && ShutdownHandover.isMachineStopping()) {
+            handover.get().run(timeout);
         }
-        throw new IOException(lastError);
     }
 
     private List<String> managers() {
@@ -394,6 +380,8 @@ final class Agent {
                 .addAllMissingPortAddresses(ingress.missingPortAddresses())
                 .setVolumeSupport(volumes.support())
                 .addAllConditions(networks.conditions())
+                .addAllConditions(disks.conditions())
+                .setShuttingDown(handover.filter(ShutdownHandover::isAnnounced).isPresent())
                 .setNetworks(networks.membership());
         if (!ingress.supportsTransparentProxy() || networks.isReturnPathUnavailable()) {
             description.addIgnored("endpoint.ports.client_address_kept");

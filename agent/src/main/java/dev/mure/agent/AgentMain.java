@@ -34,6 +34,8 @@ public final class AgentMain {
     private AgentMain() {}
 
     public static void main(String[] args) {
+        // A virtual thread that waits for a hung disk keeps its carrier, and must leave others for the heartbeats.
+        System.setProperty("jdk.virtualThreadScheduler.parallelism", "64");
         FatalErrors.install();
         HeapGrowth.start();
         bridgeJdkLogging();
@@ -112,7 +114,8 @@ public final class AgentMain {
                             cluster, stateDir, options.imageCleanup(),
                             options.genericResources(), options.tunnelOptions(), options.domainPorts(), proxy,
                             managerUnit);
-            return run(new AgentProcess(directory, agent, options.keepConnections()), lock.get(), err);
+            return run(new AgentProcess(directory, agent, options.keepConnections(), options.handoverTimeout()),
+                    lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
                     + Optional.ofNullable(e.getReason()).orElse(e.getClass().getSimpleName()));

@@ -155,6 +155,11 @@ final class AgentOptions {
                     + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
     private @Nullable String keepConnections;
 
+    @Option(names = "--handover-timeout", paramLabel = "DURATION",
+            description = "How long a shutdown of this machine may wait for its tasks to move to other nodes; at most"
+                    + " 1m, and 0 moves none. Default: $MURE_HANDOVER_TIMEOUT, else 1m")
+    private @Nullable String handoverTimeout;
+
     private final Map<String, String> environment;
 
     @Spec
@@ -191,6 +196,7 @@ final class AgentOptions {
                     + "' (expected: a whole number from 1 to 99, or off)");
         }
         Duration _ = keepConnections();
+        Duration _ = handoverTimeout();
         HttpPorts _ = domainPorts();
         List<GenericResource> _ = genericResources();
         try {
@@ -224,6 +230,20 @@ final class AgentOptions {
     Duration keepConnections() {
         return setting("--keep-connections", keepConnections, "MURE_KEEP_CONNECTIONS", GoDuration.EXPECTED,
                 GoDuration::parse).orElse(DEFAULT_KEEP_CONNECTIONS);
+    }
+
+    /** Returns how long a shutdown of the machine may be delayed; zero if nothing is handed over. */
+    Duration handoverTimeout() {
+        return setting("--handover-timeout", handoverTimeout, "MURE_HANDOVER_TIMEOUT", "a duration from 0 to 1m",
+                AgentOptions::parseHandoverTimeout).orElse(ShutdownHandover.MAX_TIMEOUT);
+    }
+
+    private static Duration parseHandoverTimeout(String text) {
+        Duration timeout = GoDuration.parse(text);
+        if (timeout.isNegative() || timeout.compareTo(ShutdownHandover.MAX_TIMEOUT) > 0) {
+            throw new IllegalArgumentException();
+        }
+        return timeout;
     }
 
     /** Returns the address and ports on which this node serves domains. */

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,8 @@ final class AgentProcess {
     private final DataDirectory directory;
     private final Agent agent;
     private final Duration drainTimeout;
+    private final Duration handoverTimeout;
+    private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final ServiceShell shell = new ServiceShell();
     private final Thread mainThread = Thread.currentThread();
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -45,8 +48,10 @@ final class AgentProcess {
     /**
      * @param drainTimeout maximum time for which the process keeps serving open connections after a signal has stopped
      *     the agent
+     * @param handoverTimeout maximum delay of a shutdown of the machine
      */
-    AgentProcess(DataDirectory directory, Agent agent, Duration drainTimeout) {
+    AgentProcess(DataDirectory directory, Agent agent, Duration drainTimeout, Duration handoverTimeout) {
+        this.handoverTimeout = handoverTimeout;
         this.directory = directory;
         this.agent = agent;
         this.drainTimeout = drainTimeout;
@@ -104,10 +109,16 @@ final class AgentProcess {
         }
     }
 
-    /** Interrupts the agent, and halts the process if the agent does not stop in time. */
+    /**
+     * Interrupts the agent, and halts the process if the agent does not stop in time. Only the first request waits for a
+     * handover.
+     */
     private void stopAgent() {
-        mainThread.interrupt();
         try {
+            if (!stopRequested.getAndSet(true) && stopped.getCount() > 0) {
+                agent.handOverIfShuttingDown(handoverTimeout);
+            }
+            mainThread.interrupt();
             if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 log.warn("The agent has not stopped within {}; exiting, which resets its connections",
                         GoDuration.format(STOP_TIMEOUT));

@@ -4,7 +4,9 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.node.RestartingLoop;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +57,11 @@ final class EngineMonitor implements AutoCloseable {
     /** Returns the engine's most recent description, which an upgrade may change; empty before the first response. */
     Optional<RuntimeDescription> description() {
         return description;
+    }
+
+    /** Returns the engine's directories; none while they are unknown, or if they are on another host. */
+    List<Path> dataDirectories() {
+        return description.map(RuntimeDescription::dataDirectories).orElse(List.of());
     }
 
     private void run() {

@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
@@ -90,7 +91,7 @@ final class TaskController {
             NetworkAccess networks, PushedImageProvider pushedImages, StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
             Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd,
-            Optional<FailedTaskLogs> failedLogs) {
+            Optional<FailedTaskLogs> failedLogs, DiskMonitor disks) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.settings = settings;
@@ -101,7 +102,7 @@ final class TaskController {
         present = !this.container.isAbsent();
         supervisor = Thread.ofVirtual().name("task-" + taskId)
                 .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
-                        reporter, settings, onEnd, failedLogs), log::error));
+                        reporter, settings, onEnd, failedLogs, disks), log::error));
     }
 
     String taskId() {
@@ -175,6 +176,19 @@ final class TaskController {
                 .build();
         interruptIfObsolete();
         wake();
+    }
+
+    /**
+     * Rejects the task if it is being prepared or waits to start. Reports that itself, because the task's own thread may
+     * hang. Does not block.
+     */
+    synchronized void rejectUnlessStarted(TaskFailure failure) {
+        if (observed == TaskState.TASK_STATE_PREPARING || observed == TaskState.TASK_STATE_READY) {
+            container.reject(failure);
+            report(TaskStateMachine.failureReport(observed, failure));
+            observed = TaskState.TASK_STATE_REJECTED;
+            wake();
+        }
     }
 
     /**

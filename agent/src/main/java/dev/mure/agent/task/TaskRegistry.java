@@ -1,11 +1,13 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
@@ -13,6 +15,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
+import dev.mure.v1.FailureKind;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RunCommand;
 import dev.mure.v1.RunningTask;
@@ -41,6 +44,7 @@ public final class TaskRegistry implements AutoCloseable {
     private final FileContentCache files;
     private final VolumeRemover volumes;
     private final Optional<FailedTaskLogs> failedLogs;
+    private final DiskMonitor disks;
     private final PredecessorContainers predecessors;
 
     // Written by the session thread before the first assignment.
@@ -54,7 +58,8 @@ public final class TaskRegistry implements AutoCloseable {
     /** Creates a registry for a node that has no image store, and no predecessor containers to clean up. */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
             SupervisionSettings settings) {
-        this(nodeId, runtime, networks, PushedImageProvider.NONE, statuses, settings, true, () -> {}, Optional.empty());
+        this(nodeId, runtime, networks, PushedImageProvider.NONE, statuses, settings, true, () -> {}, Optional.empty(),
+                new DiskMonitor());
     }
 
     /**
@@ -66,8 +71,9 @@ public final class TaskRegistry implements AutoCloseable {
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks,
             PushedImageProvider pushedImages, StatusSink statuses, SupervisionSettings settings, boolean cleanedUp,
-            Runnable onCleanedUp, Optional<FailedTaskLogs> failedLogs) {
+            Runnable onCleanedUp, Optional<FailedTaskLogs> failedLogs, DiskMonitor disks) {
         this.failedLogs = failedLogs;
+        this.disks = disks;
         this.nodeId = nodeId;
         this.files = new FileContentCache(nodeId);
         this.runtime = runtime;
@@ -248,6 +254,12 @@ public final class TaskRegistry implements AutoCloseable {
         tasks.values().forEach(TaskController::shutDown);
     }
 
+    /** Rejects the tasks that have not started, so that other nodes can run them. Does not block. */
+    public void onDiskHung(CodedError error) {
+        TaskFailure failure = new TaskFailure(error, FailureKind.FAILURE_KIND_INFRASTRUCTURE, false);
+        tasks.values().forEach(task -> task.rejectUnlessStarted(failure));
+    }
+
     /** Removes all containers after the node has left the cluster. Does not block. */
     public void removeAll() {
         tasks.values().forEach(TaskController::markDeleted);
@@ -279,7 +291,7 @@ public final class TaskRegistry implements AutoCloseable {
         NodeScope nodeScope = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
         TaskController task =
                 new TaskController(taskId, nodeScope, runtime, files, networks, pushedImages, statuses, settings,
-                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, failedLogs);
+                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, failedLogs, disks);
         task.start();
         return task;
     }

@@ -73,7 +73,7 @@ final class TaskStateMachine {
             return TaskAction.of(afterTermination(snapshot));
         }
         if (snapshot.failure().isPresent()) {
-            return failedToStart(snapshot.observed(), snapshot.failure().get());
+            return TaskAction.of(failureReport(snapshot.observed(), snapshot.failure().get()), Action.WAIT);
         }
         return switch (snapshot.container()) {
             case ContainerState.Unknown _ -> TaskAction.of(Action.LOOK);
@@ -155,11 +155,11 @@ final class TaskStateMachine {
         return TaskAction.of(new Report(TaskState.TASK_STATE_FAILED, "started", error, kind), Action.WAIT);
     }
 
-    private static TaskAction failedToStart(TaskState observed, TaskFailure failure) {
+    /** Returns the status of a task that cannot be prepared or started. */
+    static Report failureReport(TaskState observed, TaskFailure failure) {
         boolean starting = TaskStateOrder.isAtLeast(observed, TaskState.TASK_STATE_STARTING);
-        return TaskAction.of(new Report(starting ? TaskState.TASK_STATE_FAILED : TaskState.TASK_STATE_REJECTED,
-                starting ? "starting" : "preparing", failure.error(), failure.kind(), failure.registryUnavailable()),
-                Action.WAIT);
+        return new Report(starting ? TaskState.TASK_STATE_FAILED : TaskState.TASK_STATE_REJECTED,
+                starting ? "starting" : "preparing", failure.error(), failure.kind(), failure.registryUnavailable());
     }
 
     private static TaskAction advance(TaskState observed, TaskState state, String message, Action action) {

@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
@@ -7,6 +8,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
@@ -55,6 +57,7 @@ final class TaskSupervisor implements Runnable {
     private final PushedImageProvider pushedImages;
     private final TaskStatusReporter reporter;
     private final Optional<FailedTaskLogs> failedLogs;
+    private final DiskMonitor disks;
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
     private Backoff backoff;
@@ -67,7 +70,9 @@ final class TaskSupervisor implements Runnable {
      */
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, PushedImageProvider pushedImages, TaskStatusReporter reporter,
-            SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<FailedTaskLogs> failedLogs) {
+            SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<FailedTaskLogs> failedLogs,
+            DiskMonitor disks) {
+        this.disks = disks;
         this.task = task;
         this.scope = scope;
         this.runtime = runtime;
@@ -127,8 +132,7 @@ final class TaskSupervisor implements Runnable {
             task.beginAction(action);
             switch (action) {
                 case LOOK -> task.updateContainer(runtime.find(scope, task.taskId()));
-                case PREPARE -> task.updateContainer(Optional.of(prepare()));
-                case START -> start();
+                case PREPARE, START -> prepareOrStart(action);
                 case STOP -> stop();
                 case REMOVE -> {
                     runtime.remove(task.container());
@@ -166,6 +170,23 @@ final class TaskSupervisor implements Runnable {
             backoff = backoff.next();
         }
         task.onFailure(action, failure, backoff.isExhausted());
+    }
+
+    private void prepareOrStart(Action action) throws ContainerRuntimeException, InterruptedException {
+        Optional<CodedError> hang = disks.hang();
+        if (hang.isPresent()) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, hang.get());
+        }
+        try {
+            if (action == Action.PREPARE) {
+                task.updateContainer(Optional.of(prepare()));
+            } else {
+                start();
+            }
+        } catch (ContainerRuntimeException e) {
+            // Without a response, the engine may still start the container.
+            throw e.kind() == ContainerRuntimeException.Kind.UNREACHABLE ? e : disks.attribute(e);
+        }
     }
 
     /** Loads a pushed image whenever the engine lacks it: a prune may remove it at any time, even just after a load. */

@@ -81,6 +81,11 @@ final class TrackedContainer {
         }
     }
 
+    /** Records that the container must not be started. */
+    void reject(TaskFailure failure) {
+        permanentFailure = Optional.of(failure);
+    }
+
     /** Records the start of a call that creates or starts the container. */
     void onCallStarted(Action action) {
         state = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.

@@ -80,6 +80,16 @@ public final class EffectiveTaskState {
         return TaskStates.isTerminal(task) && VOLUME_REFUSALS.contains(ErrorReasons.of(task).getCode());
     }
 
+    /** True if the task did not start because a disk of its node is read-only, failing or hung. */
+    public static boolean failedOnDisk(Task task) {
+        return TaskStates.isTerminal(task) && task.getStatus().getErrorReason().getCode() == Code.DISK_FAULT;
+    }
+
+    /** True if the task's node could not start it, which is not a failure of the task or its revision. */
+    public static boolean wasRefusedByNode(Task task) {
+        return wasRefusedItsVolume(task) || failedOnDisk(task);
+    }
+
     /**
      * True if the task exited with code 0 and its restart policy does not restart it. It has done its work, however
      * briefly it ran.

@@ -1,6 +1,8 @@
 package dev.mure.manager.planning;
 
+import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
@@ -16,7 +18,7 @@ public final class Eviction {
     private Eviction() {}
 
     /**
-     * True if the task's node is being drained, does not meet the constraints of the task's spec, or has an older agent
+     * True if the task's node is being drained or shut down, does not meet the constraints of the task's spec, or has an older agent
      * that cannot create the task. A task that a placement-only update left in place is judged by the new constraints.
      * A job's task that may have started is not moved: it finishes where it is.
      */
@@ -32,9 +34,20 @@ public final class Eviction {
         }
         return state.node(task.getNodeId())
                 .filter(node -> node.getAvailability() == Node.Availability.DRAIN
+                        || (NodeConditions.isShuttingDown(node) && isMovable(state, task))
                         || !(meetsConstraints(state, task, node) || wasLeftInPlace(state, task))
                         || AgentCompatibility.isUnsupported(state, task))
                 .isPresent();
+    }
+
+    /**
+     * True if the task leaves a machine that shuts down. Any other task would only be down for longer: it cannot run
+     * elsewhere, or would leave its data or its work behind.
+     */
+    public static boolean isMovable(ClusterState state, Task task) {
+        return task.getOnlyNodeId().isEmpty() && !LocalVolumes.hasPersistentData(state, task)
+                && state.service(task.getServiceId()).filter(service -> service.hasReplicated() && !service.hasJob())
+                        .isPresent();
     }
 
     /**

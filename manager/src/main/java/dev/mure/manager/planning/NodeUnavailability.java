@@ -1,5 +1,6 @@
 package dev.mure.manager.planning;
 
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import java.util.Optional;
@@ -18,6 +19,8 @@ public record NodeUnavailability(Kind kind, String description) {
         DOWN,
         /** A user has set the node's availability to drain or pause. */
         DRAINED, PAUSED,
+        /** The machine is shutting down, which needs no remedy. */
+        SHUTTING_DOWN,
         /** The agent has applied lost history. */
         HELD,
         /** The agent reports a problem on the host. */
@@ -32,6 +35,9 @@ public record NodeUnavailability(Kind kind, String description) {
         }
         if (HeldNodes.isHeld(node)) {
             return Optional.of(new NodeUnavailability(Kind.HELD, "held, because history was lost"));
+        }
+        if (NodeConditions.isShuttingDown(node) && node.getAvailability() == Node.Availability.ACTIVE) {
+            return Optional.of(new NodeUnavailability(Kind.SHUTTING_DOWN, "shutting down"));
         }
         return switch (node.getAvailability()) {
             case DRAIN -> Optional.of(new NodeUnavailability(Kind.DRAINED, "drained"));

@@ -17,6 +17,7 @@ import dev.mure.v1.DeviceInventory;
 import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.FileVersion;
 import dev.mure.v1.GenericResource;
@@ -297,6 +298,16 @@ public final class Scenario {
     public Scenario reportConditions(String node, HostCondition... conditions) {
         return commit(nodes.reconnectWith(node,
                 description -> description.clearConditions().addAllConditions(List.of(conditions))));
+    }
+
+    public Scenario reportShutdown(String node, boolean shuttingDown) {
+        return commit(nodes.reconnectWith(node, description -> description.setShuttingDown(shuttingDown)));
+    }
+
+    public Scenario failOnDisk(int slot) {
+        return commit(nodes.observation(newest(slot), TaskState.TASK_STATE_REJECTED,
+                status -> status.setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE).setError("input/output error")
+                        .setErrorReason(ErrorReason.newBuilder().setCode(ErrorReason.Code.DISK_FAULT))));
     }
 
     public Scenario reportArchitecture(String node, String architecture) {

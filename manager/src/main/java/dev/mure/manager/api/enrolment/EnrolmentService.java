@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.Handovers;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -20,6 +21,7 @@ import dev.mure.v1.ConfirmCertificateResponse;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.GetStandingRequest;
 import dev.mure.v1.GetStandingResponse;
+import dev.mure.v1.Handover;
 import dev.mure.v1.IssueCertificateRequest;
 import dev.mure.v1.IssueCertificateResponse;
 import dev.mure.v1.LeaveClusterRequest;
@@ -111,6 +113,8 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
                 GetStandingResponse.newBuilder()
                         .setDesired(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
                                 RejectedException.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
+                        .setHandover(pending.node(nodeId).map(node -> Handovers.of(pending, node))
+                                .orElseGet(Handover::getDefaultInstance))
                         .addAllManagerAddresses(DesiredMembership.managers(pending))
                         .setManagerAwaited(
                                 !pending.isWorker(nodeId) && pending.node(nodeId).filter(Node::hasManager).isEmpty())

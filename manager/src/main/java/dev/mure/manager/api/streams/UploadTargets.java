@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.node.Deadline;
 import dev.mure.v1.BlobChunk;
 import dev.mure.v1.Node;
@@ -92,9 +93,10 @@ final class UploadTargets implements AutoCloseable {
         String previous = PushedImages.newest(state, start.getName()).map(PushedImages::digest).orElse("");
         return state.nodes().stream()
                 .filter(ImageCopies::canStoreImages)
-                .sorted(Comparator.comparing((Node node) -> !ImageCopies.hasCopy(node, start.getContent().getDigest()))
+                .sorted(Comparator.comparing(NodeConditions::hasDiskFault)
+                        .thenComparing(node -> !ImageCopies.hasCopy(node, start.getContent().getDigest()))
                         .thenComparing(node -> !ImageCopies.hasCopy(node, previous))
-                        .thenComparing(node -> node.getAvailability() != Node.Availability.ACTIVE)
+                        .thenComparing(node -> !NodeConditions.isActive(node))
                         .thenComparingInt(node -> -node.getImages().getStoredCount())
                         .thenComparing(Node::getId))
                 .limit(MAX_OFFERS)

@@ -35,6 +35,7 @@ public final class Explanations {
     private final ServiceCauses serviceCauses;
     private final DomainCauses domainCauses;
     private final BackupCauses backupCauses;
+    private final PiledReplicas piledReplicas;
 
     /**
      * Creates the explanations for one snapshot of the state.
@@ -50,6 +51,7 @@ public final class Explanations {
         this.serviceCauses = new ServiceCauses(state, nowMillis);
         this.domainCauses = new DomainCauses(state, nowMillis);
         this.backupCauses = new BackupCauses(state, nowMillis);
+        this.piledReplicas = new PiledReplicas(state, nowMillis);
     }
 
     /**
@@ -185,6 +187,7 @@ public final class Explanations {
         if (findings.isEmpty()) {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
+        piledReplicas.of(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         HealthCheckCauses.redirectedProbe(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         OutdatedFiles.of(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         return findings;

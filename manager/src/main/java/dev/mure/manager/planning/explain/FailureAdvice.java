@@ -98,6 +98,7 @@ record FailureAdvice(ClusterState state) {
                             + " /etc/docker/daemon.json skips the check instead",
                     "install -D -m 644 FILE " + ShellQuoting.quote("/etc/docker/certs.d/" + registry + "/ca.crt"));
             case ENGINE_RULES_MISSING -> NetworkCauses.restartEngine(nodeName(failed));
+            case DISK_FAULT -> DiskCauses.advice(nodeName(failed));
             case DISK_FULL -> hasEngine(failed)
                     ? new Advice("free disk space on " + nodeName(failed) + ", for example with this command",
                             "docker image prune --all")

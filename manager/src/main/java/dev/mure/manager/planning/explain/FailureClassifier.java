@@ -51,6 +51,7 @@ final class FailureClassifier {
             case REGISTRY_LOGIN_REFUSED -> ProblemKind.REGISTRY_LOGIN_REFUSED;
             case PUSHED_IMAGE_UNREACHABLE, TOO_MANY_IMAGE_TRANSFERS -> ProblemKind.IMAGE_UNREACHABLE;
             case DISK_FULL -> ProblemKind.DISK_FULL;
+            case DISK_FAULT -> ProblemKind.DISK_FAULT;
             case SECRET_REMOVED, CONFIG_REMOVED -> ProblemKind.FILE_MISSING;
             case VOLUME_DIFFERS -> ProblemKind.VOLUME_DIFFERS;
             case VOLUME_OUTDATED, VOLUME_DATA_MISSING, VOLUME_MARKER_UNREADABLE -> ProblemKind.VOLUME_REFUSED;

@@ -16,6 +16,7 @@ import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Action;
@@ -66,14 +67,17 @@ final class NodeCauses {
                 ? NodeUnavailability.of(node).filter(reason -> switch (reason.kind()) {
                     case DOWN, ENGINE -> true;
                     // Lost history is reported once, for the cluster.
-                    case DRAINED, PAUSED, HELD -> false;
+                    case DRAINED, PAUSED, SHUTTING_DOWN, HELD -> false;
                 })
                 : Optional.empty();
         List<RefusedAgent> refused = RefusedAgents.calling(node, nowMillis);
         if (!refused.isEmpty()) {
             causes.add(cloned(node, refused));
         }
-        if (unavailability.isPresent()) {
+        if (NodeConditions.hasDiskFault(node) && node.getState() == NodeState.NODE_STATE_READY) {
+            // An engine or a manager that does not respond is then a consequence.
+            causes.add(DiskCauses.of(state, node));
+        } else if (unavailability.isPresent()) {
             causes.add(new UnavailableNodes(state, nowMillis).cause(node, unavailability.get()));
         } else {
             ManagerCauses.of(node, managers).ifPresent(causes::add);

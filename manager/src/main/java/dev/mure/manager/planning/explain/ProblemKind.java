@@ -12,6 +12,7 @@ public enum ProblemKind {
     DEPLOY_CERTIFICATE_EXPIRING,
     // Problems of a node.
     NODE_DOWN, ENGINE_TROUBLE, NODE_DRAINING, NODE_AVOIDED, NODE_CLONED, NETWORK_CUT_OFF, NETWORK_OUTDATED,
+    DISK_FAULT,
     // Problems of firewalls.
     UDP_BLOCKED, ENGINE_RULES_MISSING, FORWARDING_BLOCKED,
     // A task cannot be scheduled.
@@ -31,7 +32,7 @@ public enum ProblemKind {
     PORT_TAKEN_BY_OTHERS,
     DISK_FULL, START_SLOW, NOT_LISTENING,
     // A task runs.
-    PROBE_REDIRECTED, FILE_OUTDATED,
+    PROBE_REDIRECTED, FILE_OUTDATED, REPLICAS_NOT_SPREAD,
     // A task terminated.
     OUT_OF_MEMORY, PROGRAM_KILLED, UNHEALTHY, PROGRAM_ENDED, TASK_FAILED, NOT_RESTARTED,
     // Problems of a job's run.

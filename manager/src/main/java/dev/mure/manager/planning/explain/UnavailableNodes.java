@@ -8,6 +8,7 @@ import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Action;
@@ -30,6 +31,7 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
         ProblemKind problem = classify(reason);
         Urgency urgency = problem == ProblemKind.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
         Cause cause = new Cause(problem, urgency, reason.description(), () -> advice(node, reason))
+                .addDetails(() -> lastReport(node))
                 .addDetails(() -> waitingTaskDetails(node))
                 .setSince(downSince(node))
                 .setKey(ProblemKeys.outage(node.getId()));
@@ -41,8 +43,18 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
             case DOWN -> ProblemKind.NODE_DOWN;
             case HELD -> ProblemKind.HISTORY_LOST;
             case ENGINE -> ProblemKind.ENGINE_TROUBLE;
-            case DRAINED, PAUSED -> ProblemKind.NODES_NOT_IN_USE;
+            case DRAINED, PAUSED, SHUTTING_DOWN -> ProblemKind.NODES_NOT_IN_USE;
         };
+    }
+
+    private static List<String> lastReport(Node node) {
+        if (node.getState() != NodeState.NODE_STATE_DOWN) {
+            return List.of();
+        }
+        return NodeConditions.isShuttingDown(node)
+                ? List.of("its machine was shut down")
+                : NodeConditions.diskFaults(node).stream().map(fault -> "last report: " + DiskCauses.describe(fault))
+                        .toList();
     }
 
     private List<String> waitingTaskDetails(Node node) {
@@ -61,6 +73,15 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
 
     private Advice advice(Node node, NodeUnavailability reason) {
         String name = NodeReference.of(state, node);
+        boolean failed =
+                reason.kind() == NodeUnavailability.Kind.DOWN || reason.kind() == NodeUnavailability.Kind.ENGINE;
+        if (failed && NodeConditions.hasDiskFault(node)) {
+            return DiskCauses.advice(name);
+        }
+        if (failed && NodeConditions.isShuttingDown(node)) {
+            return new Advice("switch " + name + " on, unless it is rebooting; if the machine is gone for good,"
+                    + " 'mure node rm " + ShellQuoting.quote(name) + "'", "");
+        }
         return switch (reason.kind()) {
             case DRAINED, PAUSED -> new Advice("make " + name + " active again",
                     "mure node update --availability active " + ShellQuoting.quote(name))
@@ -71,6 +92,7 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
                             + " has live-restore",
                     "systemctl start docker");
             case HELD -> LostHistoryText.ACCEPT;
+            case SHUTTING_DOWN -> new Advice("wait until " + name + " has started again", "");
             case DOWN -> new Advice("on " + name + ", start the agent again; if the machine is gone for good,"
                     + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl start mure-agent");
         };
@@ -86,7 +108,7 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
                 .max(Comparator.comparing(node -> switch (NodeUnavailability.of(node).orElseThrow().kind()) {
                     case PAUSED -> 3;
                     case DRAINED -> 2;
-                    case ENGINE, HELD -> 1;
+                    case ENGINE, HELD, SHUTTING_DOWN -> 1;
                     case DOWN -> 0;
                 }))
                 .flatMap(this::advice);

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import java.util.Collection;
@@ -103,7 +104,8 @@ public final class ImagePlanner implements Planner {
      */
     private static Comparator<Node> preference(NamedObject image, Map<String, Integer> keptCounts) {
         return Comparator.comparing((Node node) -> !ImageCopies.hasCopy(node, PushedImages.digest(image)))
-                .thenComparing(node -> ImageCopies.isFailing(node, PushedImages.digest(image)))
+                .thenComparing(node -> ImageCopies.isFailing(node, PushedImages.digest(image))
+                        || NodeConditions.hasDiskFault(node))
                 .thenComparing(node -> !image.getImage().getKeeperIdsList().contains(node.getId()))
                 .thenComparing(node -> node.getAvailability() != Node.Availability.ACTIVE)
                 .thenComparingInt(node -> keptCounts.getOrDefault(node.getId(), 0))

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.manager.planning.explain.ProblemKind;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
@@ -75,6 +76,41 @@ final class CurrentProblems {
                 && state.node(finding.getId()).filter(node -> node.getAvailability() == Node.Availability.DRAIN)
                         .isPresent()
                 && state.tasksOnNode(finding.getId()).stream().noneMatch(TaskStates::isDesired);
+    }
+
+    /** True if the problem is, or follows from, the absence of a machine that was shut down. */
+    boolean isFromShutdown(String key) {
+        Explanation finding = announceable.get(key);
+        if (finding == null) {
+            return false;
+        }
+        if (ProblemKeys.isOutage(key)) {
+            return isShutDown(finding.getId());
+        }
+        // A task may find no capacity without naming the missing node.
+        return finding.getFollowsFromList().stream().anyMatch(origin -> isShutDown(origin.getId()))
+                || (key.equals(ProblemKeys.placement(finding.getId()))
+                        && state.nodes().stream().anyMatch(NodeConditions::isShuttingDown));
+    }
+
+    private boolean isShutDown(String nodeId) {
+        return state.node(nodeId).filter(NodeConditions::isShuttingDown).isPresent();
+    }
+
+    /** True if the problem's service, or a service that waits for the problem's node, has no running task. */
+    boolean leavesServiceDown(String key) {
+        Explanation finding = announceable.get(key);
+        if (finding == null) {
+            return false;
+        }
+        return ProblemKeys.isOutage(key)
+                ? state.tasksOnNode(finding.getId()).stream()
+                        .anyMatch(task -> TaskStates.isDesired(task) && isDown(task.getServiceId()))
+                : isDown(finding.getId());
+    }
+
+    private boolean isDown(String serviceId) {
+        return lacksTasks(serviceId) && !isAnyRunning(state.tasksOfService(serviceId));
     }
 
     /** True if a problem has not ended, although it may now be a mere note, or hidden by another finding. */

@@ -25,6 +25,8 @@ final class ProblemTracker {
     private static final long ANNOUNCE_AFTER_MILLIS = 60_000;
     /** How long a drained node may be down before that is announced. */
     private static final long MAINTENANCE_MILLIS = Duration.ofMinutes(10).toMillis();
+    /** How long a machine that was shut down may be away before that is announced, unless a service is down. */
+    private static final long REBOOT_MILLIS = Duration.ofMinutes(5).toMillis();
     /** How long a problem must be absent to count as ended. Each flap doubles it twice. */
     private static final ExponentialBackoff CLEAR_DELAY =
             new ExponentialBackoff(Duration.ofSeconds(30), Duration.ofMinutes(30));
@@ -61,12 +63,17 @@ final class ProblemTracker {
         }
         for (String key : current.announceable().keySet()) {
             if (tracked.containsKey(key) || makeSpace()) {
-                track(key);
+                TrackedProblem.Builder problem = track(key);
+                // Recorded, because the machine's agent may be back before its manager and its tasks are.
+                if (problem.getPhase() == Phase.PENDING && current.isFromShutdown(key)) {
+                    problem.setFromShutdown(true);
+                }
             }
         }
         // Other problems must not wait for the message of an outage that is announced late, or never.
         outages = current.announceable().keySet().stream()
-                .filter(key -> ProblemKeys.isOutage(key) && (!current.isMaintenance(key) || isOpen(key))).toList();
+                .filter(key -> ProblemKeys.isOutage(key) && (delayMillis(key) == ANNOUNCE_AFTER_MILLIS || isOpen(key)))
+                .toList();
     }
 
     private boolean isOpen(String key) {
@@ -137,7 +144,7 @@ final class ProblemTracker {
         TrackedProblem.Builder problem = tracked.computeIfAbsent(key,
                 _ -> TrackedProblem.newBuilder().setKey(key).setSinceClockMillis(nowMillis));
         if (problem.getPhase() == Phase.RESOLVED) {
-            problem.setPhase(Phase.PENDING).setSinceClockMillis(nowMillis);
+            problem.setPhase(Phase.PENDING).setSinceClockMillis(nowMillis).clearFromShutdown();
         }
         return problem.clearAbsentSinceClockMillis();
     }
@@ -168,8 +175,18 @@ final class ProblemTracker {
     }
 
     private boolean isDue(TrackedProblem.Builder problem) {
-        long delayMillis = current.isMaintenance(problem.getKey()) ? MAINTENANCE_MILLIS : ANNOUNCE_AFTER_MILLIS;
-        return problem.getPhase() == Phase.PENDING && nowMillis - problem.getSinceClockMillis() >= delayMillis;
+        return problem.getPhase() == Phase.PENDING
+                && nowMillis - problem.getSinceClockMillis() >= delayMillis(problem.getKey());
+    }
+
+    private long delayMillis(String key) {
+        if (current.isMaintenance(key)) {
+            return MAINTENANCE_MILLIS;
+        }
+        TrackedProblem.Builder problem = tracked.get(key);
+        return problem != null && problem.getFromShutdown() && !current.leavesServiceDown(key)
+                ? REBOOT_MILLIS
+                : ANNOUNCE_AFTER_MILLIS;
     }
 
     /** For example, the certificate that was about to expire has expired. */

@@ -20,6 +20,7 @@ import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
 import dev.mure.v1.Restart;
@@ -34,7 +35,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Moves tasks off nodes that are drained or no longer meet the tasks' constraints. Unlike SwarmKit, it moves a few
+ * Moves tasks off nodes that are drained, shut down or no longer meet the tasks' constraints. Unlike SwarmKit, it moves a few
  * tasks at a time, prepares the new task elsewhere before the old one is asked to stop, follows the order in the
  * service's update config, and respects the disruption budget.
  *
@@ -53,7 +54,7 @@ final class EvictionPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
-        boolean draining = state.nodes().stream().anyMatch(node -> node.getAvailability() == Node.Availability.DRAIN);
+        boolean draining = state.nodes().stream().anyMatch(NodeConditions::isDraining);
         Set<String> affected = affectedByNodeChanges(state, changed);
         for (Service service : changed.affectedServicesIn(state)) {
             boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service);

@@ -14,6 +14,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.Platforms;
@@ -170,7 +171,7 @@ public final class GlobalPlanner implements Planner {
 
         boolean mayGetSlot(Node node) {
             return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription()
-                    && node.getAvailability() == Node.Availability.ACTIVE && matchesPlacement(node)
+                    && NodeConditions.isActive(node) && matchesPlacement(node)
                     && devices.isMetBy(node);
         }
 

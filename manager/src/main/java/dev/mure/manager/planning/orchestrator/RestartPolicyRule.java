@@ -82,7 +82,9 @@ final class RestartPolicyRule {
 
     private static boolean allowsRestart(RestartPolicy policy, Task task) {
         return switch (policy.getCondition()) {
-            case NONE -> false;
+            // A task that was not even prepared has not had its one run.
+            case NONE -> task.getStatus().getState() == TaskState.TASK_STATE_REJECTED
+                    && EffectiveTaskState.failedOnDisk(task);
             case ON_FAILURE ->
                     task.getStatus().getState() != TaskState.TASK_STATE_COMPLETE && hasAttemptsLeft(policy, task);
             case ANY, CONDITION_UNSPECIFIED, UNRECOGNIZED -> hasAttemptsLeft(policy, task);
@@ -90,7 +92,7 @@ final class RestartPolicyRule {
     }
 
     private static boolean hasAttemptsLeft(RestartPolicy policy, Task task) {
-        if (policy.getMaxAttempts() == 0 || isBlameless(task) || EffectiveTaskState.wasRefusedItsVolume(task)) {
+        if (policy.getMaxAttempts() == 0 || isBlameless(task) || EffectiveTaskState.wasRefusedByNode(task)) {
             return true;
         }
         int used = hasWindow(policy) ? restartsInWindow(policy, task).size() : task.getRestart().getAttempts();
@@ -114,8 +116,8 @@ final class RestartPolicyRule {
                 .setNotBeforeClockMillis(endMillis(task) + delayMillis(policy, consecutiveRestarts))
                 .setInARow(consecutiveRestarts);
         int attempts = previous.map(Restart::getAttempts).orElse(0);
-        if (EffectiveTaskState.wasRefusedItsVolume(task)) {
-            // It backs off, but keeps its attempts for when the data is back.
+        if (EffectiveTaskState.wasRefusedByNode(task)) {
+            // It backs off, but keeps its attempts for when the data or the disk is back.
             previous.ifPresent(restart -> next.addAllRecentClockMillis(restart.getRecentClockMillisList()));
             return Optional.of(next.setAttempts(attempts).build());
         }

@@ -49,14 +49,14 @@ public final class FailureRule {
      * slot, once per task.
      *
      * @param oldTaskServing true if an old task is still serving; registry failures are then tolerated until the
-     *     rollout's progress deadline, as a volume without its data always is
+     *     rollout's progress deadline, as a volume without its data and a dead disk always are
      */
     static boolean tolerate(Task failed, SlotProgress.Builder slot, boolean oldTaskServing) {
         if (failed.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE) {
             return false;
         }
         if ((oldTaskServing && EffectiveTaskState.timedOutOnRegistry(failed))
-                || EffectiveTaskState.wasRefusedItsVolume(failed)) {
+                || EffectiveTaskState.wasRefusedByNode(failed)) {
             slot.setInfrastructureFailures(Math.max(1, slot.getInfrastructureFailures()))
                     .setLastInfrastructureTaskId(failed.getId());
             return true;

@@ -84,7 +84,7 @@ final class RolloutRound {
     private void trackSlots() {
         progress.retain(active.slots().stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         Set<Integer> updatable = transitions.stream()
-                .filter(transition -> !transition.waitsForRegistry() && transition.volumeRefusal().isEmpty()
+                .filter(transition -> !transition.waitsForRegistry() && transition.nodeRefusal().isEmpty()
                         && swaps.dataWaitReason(transition).isEmpty())
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
@@ -147,7 +147,7 @@ final class RolloutRound {
         for (SlotTransition transition : transitions) {
             int slot = transition.number();
             if (progress.find(slot).isPresent() && (transition.isDirty() || progress.isInProgress(slot))) {
-                String reason = swaps.dataWaitReason(transition).or(transition::volumeRefusal)
+                String reason = swaps.dataWaitReason(transition).or(transition::nodeRefusal)
                         .or(() -> transition.successor().map(RolloutRound::errorOrMessage))
                         .orElse(progress.rollout().getFailure().getError());
                 return reason.isEmpty() ? "" : "slot " + slot + ": " + reason;

@@ -10,9 +10,9 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -96,7 +96,7 @@ final class SlotTransition {
         String pinnedNodeId = slot.tasks().getLast().getOnlyNodeId();
         return pinnedNodeId.isEmpty() || state.node(pinnedNodeId)
                 .filter(HeldNodes::isReadyAndNotHeld)
-                .filter(node -> node.getAvailability() == Node.Availability.ACTIVE
+                .filter(node -> NodeConditions.isActive(node)
                         || slot.desiredTasks()
                                 .stream()
                                 .anyMatch(task -> target.isUpToDate(task)
@@ -237,10 +237,10 @@ final class SlotTransition {
         return !serving.isEmpty() && successor.filter(EffectiveTaskState::isWaitingForRegistry).isPresent();
     }
 
-    /** Returns the error of the slot's last attempt, if its agent refused a volume and no later task runs. */
-    Optional<String> volumeRefusal() {
+    /** Returns the error of the slot's last attempt, if its node refused the task and no later task runs. */
+    Optional<String> nodeRefusal() {
         return slot.tasks().stream().filter(task -> TaskStates.isTerminal(task) || TaskStates.isRunning(task))
-                .reduce((older, newer) -> newer).filter(EffectiveTaskState::wasRefusedItsVolume)
+                .reduce((older, newer) -> newer).filter(EffectiveTaskState::wasRefusedByNode)
                 .map(task -> task.getStatus().getError());
     }
 

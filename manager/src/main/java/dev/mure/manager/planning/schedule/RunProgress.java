@@ -5,8 +5,8 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -44,7 +44,7 @@ final class RunProgress {
     private boolean isOnUnavailableNode(Slot slot) {
         return state.node(slot.tasks().getLast().getOnlyNodeId())
                 .filter(node -> node.getState() != NodeState.NODE_STATE_DOWN
-                        && node.getAvailability() == Node.Availability.ACTIVE)
+                        && NodeConditions.isActive(node))
                 .isEmpty();
     }
 

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.CountedResource;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.NodeLoad;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.SharedSlot;
@@ -231,7 +232,7 @@ public final class NodeCapacity {
 
     private boolean acceptsTasks() {
         return node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
-                && node.getAvailability() == Node.Availability.ACTIVE;
+                && NodeConditions.isActive(node);
     }
 
     private boolean hasResources(TaskRequirements requirements, ResourceDemand takenOver) {

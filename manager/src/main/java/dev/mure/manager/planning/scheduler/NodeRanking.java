@@ -9,6 +9,7 @@ import dev.mure.manager.planning.storage.DataNodes;
 import dev.mure.manager.planning.storage.DataWaitReason;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
@@ -28,6 +29,7 @@ import java.util.TreeSet;
 /**
  * Picks the best of the nodes that can accept a task. The criteria are, in order:
  * <ol>
+ * <li>the node's disks work;</li>
  * <li>the service does not fail repeatedly on the node;</li>
  * <li>the fewest infrastructure failures of the task's slot;</li>
  * <li>the spread group with the fewest tasks of the service;</li>
@@ -120,6 +122,11 @@ final class NodeRanking {
             unplaceable.add(taskClass);
         }
         return best.map(match -> assign(match, task, requirementsOf(taskClass, task), takenOver));
+    }
+
+    /** Returns the node on which {@link #place} would put the task, without reserving anything. */
+    Optional<Node> bestNode(Task task) {
+        return findBest(task, classify(task), SlotOverlap.takenOverBy(state, task)).map(best -> best.capacity.node());
     }
 
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
@@ -311,11 +318,13 @@ final class NodeRanking {
     private static final class Candidate {
         final int position;
         final NodeCapacity capacity;
+        final boolean hasDiskFault;
         int liveTasks;
 
         Candidate(int position, NodeCapacity capacity) {
             this.position = position;
             this.capacity = capacity;
+            this.hasDiskFault = NodeConditions.hasDiskFault(capacity.node());
             this.liveTasks = capacity.liveTasks();
         }
 
@@ -333,6 +342,9 @@ final class NodeRanking {
          * a tie the earlier node wins.
          */
         boolean isBetterThan(Ranked other) {
+            if (candidate.hasDiskFault != other.candidate.hasDiskFault) {
+                return other.candidate.hasDiskFault;
+            }
             if (isAvoided != other.isAvoided) {
                 return other.isAvoided;
             }

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
@@ -64,6 +65,11 @@ public final class Scheduler implements Planner {
      */
     public static Function<Task, List<RejectedNode>> rejectedNodes(ClusterState state, long nowMillis) {
         return new NodeRanking(state, nowMillis)::rejectedNodes;
+    }
+
+    /** Returns a function that gives the node to which a pending task would be assigned. */
+    public static Function<Task, Optional<Node>> bestNodes(ClusterState state, long nowMillis) {
+        return new NodeRanking(state, nowMillis)::bestNode;
     }
 
     /** Returns why no node accepts a pending task; empty if one does. */

@@ -276,7 +276,7 @@ public final class StepEvaluator {
         if (slot.desiredTasks().isEmpty() || failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
             return Kind.FAILED;
         }
-        return failed.getStatus().getClockMillis() >= lastDoneMillis && !EffectiveTaskState.wasRefusedItsVolume(failed)
+        return failed.getStatus().getClockMillis() >= lastDoneMillis && !EffectiveTaskState.wasRefusedByNode(failed)
                 && slot.desiredTasks().getLast().getRestart().getInARow() >= CRASH_LOOP_RESTARTS
                         ? Kind.CRASHING
                         : Kind.IN_PROGRESS;

@@ -157,7 +157,7 @@ public final class DataWaitReason {
                 ? Optional.of("which left the cluster")
                 : NodeUnavailability.of(existing.get()).map(unavailability -> switch (unavailability.kind()) {
                     case DOWN -> unavailability.description();
-                    case DRAINED, PAUSED, HELD -> "which is " + unavailability.description();
+                    case DRAINED, PAUSED, SHUTTING_DOWN, HELD -> "which is " + unavailability.description();
                     case ENGINE -> "where " + unavailability.description();
                 });
     }

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.AttachedContainer;
@@ -40,7 +41,7 @@ final class NodeRoutes {
     /** Returns the node's route; empty if it has nothing to tell. */
     static Optional<Route> of(ClusterState state, String nodeId) {
         List<AttachedContainer> containers = containers(state, nodeId);
-        boolean drained = state.node(nodeId).filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+        boolean drained = state.node(nodeId).filter(NodeConditions::isDraining)
                 .isPresent();
         boolean unready = state.node(nodeId)
                 .filter(node -> node.getMeshNumber() != 0 && node.getState() != NodeState.NODE_STATE_READY).isPresent();

@@ -140,7 +140,7 @@ public final class SlotIndex {
     /** True if the slots on this node may be steady. */
     static boolean allowsSteadySlots(Optional<Node> node) {
         return node.isPresent() && node.get().getState() == NodeState.NODE_STATE_READY
-                && node.get().getMessage().isEmpty() && node.get().getAvailability() == Node.Availability.ACTIVE
+                && node.get().getMessage().isEmpty() && NodeConditions.isActive(node.get())
                 && !node.get().getLeaving();
     }
 

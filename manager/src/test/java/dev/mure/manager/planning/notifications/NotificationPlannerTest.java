@@ -8,6 +8,7 @@ import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
 import dev.mure.v1.Receiver;
@@ -86,6 +87,34 @@ class NotificationPlannerTest {
         notified.injected = failingDomain();
         assertThat(notified.run(90)).containsExactly("PROBLEM web domain-failing");
         assertThat(notified.run(600)).containsExactly("PROBLEM n1 node-down");
+    }
+
+    @Test
+    void aMachineThatIsBackWithinFiveMinutesNotifiesNobody() {
+        cluster.create("v1", 1).settle().reportShutdown("n1", true).settleFor(30_000).nodeDown("n1");
+        notified.managers = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of("n1", Instant.EPOCH),
+                Optional.empty());
+        assertThat(notified.run(240)).isEmpty();
+        cluster.reportShutdown("n1", false);
+        assertThat(notified.run(20)).as("while only its agent is back").isEmpty();
+        notified.managers = ManagerObservations.HEALTHY;
+        assertThat(notified.run(600)).isEmpty();
+
+        cluster.reportShutdown("n1", true).nodeDown("n1");
+        assertThat(notified.run(310)).containsExactly("PROBLEM n1 node-down");
+        assertThat(notified.last().getDetailsList()).contains("its machine was shut down");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "2, 0"})
+    void aRebootIsAnnouncedIfItLeavesAServiceDown(int replicas, int messages) {
+        cluster.create("v1", replicas).update(task -> task.setContainer(task.getContainer().toBuilder()
+                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"))))
+                .settleFor(30_000);
+
+        cluster.reportShutdown(cluster.newest(1).getNodeId(), true).nodeDown(cluster.newest(1).getNodeId());
+
+        assertThat(notified.run(120)).hasSize(messages);
     }
 
     @Test

@@ -9,7 +9,7 @@ create_site() {
     for node in 1 2 3; do
         cat >"$work/shared$node/site.pl" <<'PERL'
 use IO::Socket::INET;
-$server = IO::Socket::INET->new(LocalPort => $ENV{PORT_80}, Listen => 99, ReuseAddr => 1) or die $!;
+$server = IO::Socket::INET->new(LocalPort => $ENV{PORT}, Listen => 99, ReuseAddr => 1) or die $!;
 while ($client = $server->accept) {
     while (<$client>) { last if /^\r?$/ }
     print $client "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";

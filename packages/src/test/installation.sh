@@ -220,13 +220,6 @@ shut_down() {
     await_down "$1" 60 || fail "n$1 takes more than a minute to shut down"
 }
 
-reboot() {
-    shut_down 3
-    boot 3
-    await_health 3
-    await 3 'docker --host unix:///run/mure/docker.sock service ls' ' web '
-}
-
 roles() {
     step 'a worker runs no manager, after its demotion and after a reboot'
     on 1 'mure node demote n3'

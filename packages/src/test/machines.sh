@@ -58,7 +58,7 @@ reconnect() { on "$1" 'ip link set host0 up'; }
 
 create_base() {
     local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io
-    packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic,ca-certificates
+    packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic,ca-certificates,keepalived
     local units=$base/etc/systemd/system
     if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
         step 'a small Debian'

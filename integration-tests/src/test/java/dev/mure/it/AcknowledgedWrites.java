@@ -1,6 +1,7 @@
 package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.client.MureClient;
 import dev.mure.lab.ClusterHarness;
@@ -45,6 +46,10 @@ public final class AcknowledgedWrites implements AutoCloseable {
         } catch (Throwable e) {
             failure = e;
         }
+    }
+
+    public void awaitCount(int count) {
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> acknowledged.size() >= count);
     }
 
     /** Stops writing, asserts that each acknowledged service exists exactly once, and removes the services. */

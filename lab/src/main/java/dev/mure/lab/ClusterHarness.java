@@ -2,6 +2,7 @@ package dev.mure.lab;
 
 import dev.mure.client.MureClient;
 import dev.mure.lab.internal.Internal;
+import dev.mure.lab.internal.LoopDisk;
 import dev.mure.lab.internal.TestDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -176,6 +177,11 @@ public final class ClusterHarness implements AutoCloseable {
         return nodeFactory.disk(manager.name());
     }
 
+    /** Returns the file system of a node's data directory. Requires {@link ClusterShape.Equipment#FILE_SYSTEM}. */
+    public LoopDisk fileSystem(String node) {
+        return nodeFactory.fileSystem(node);
+    }
+
     public SteppedClock clock(ManagerNode manager) {
         return clock(manager.name());
     }
@@ -242,9 +248,13 @@ public final class ClusterHarness implements AutoCloseable {
      * running.
      */
     public MureProcess withSystemdSettings(MureProcess agent) {
+        return withEnvironment(agent, Map.of("MURE_STAY_PARENT", "yes", "MURE_KEEP_CONNECTIONS", "1h"));
+    }
+
+    /** Replaces a stopped agent with one that has these variables. The caller starts it. */
+    public MureProcess withEnvironment(MureProcess agent, Map<String, String> variables) {
         agent.requireDead();
-        return members.addAgent(agent.name(), List.of(),
-                Map.of("MURE_STAY_PARENT", "yes", "MURE_KEEP_CONNECTIONS", "1h"));
+        return members.addAgent(agent.name(), List.of(), variables);
     }
 
     public ManagerNode manager(String name) {

@@ -27,7 +27,9 @@ public record ClusterShape(List<String> managers, List<String> agents, List<Stri
         /** A clock that can be stepped. */
         CLOCK,
         /** A separate session for each process, so that neither Ctrl-C nor a terminal hangup reaches it. */
-        SESSION
+        SESSION,
+        /** A small disk with a real file system, which can also hang, fail and lose power. */
+        FILE_SYSTEM
     }
 
     public ClusterShape {

@@ -2,6 +2,7 @@ package dev.mure.lab;
 
 import dev.mure.lab.ClusterShape.Equipment;
 import dev.mure.lab.internal.ClusterHttpPorts;
+import dev.mure.lab.internal.LoopDisk;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ final class NodeFactory {
     private final ClusterDirectory directory;
     private final ClusterHttpPorts httpPorts;
     private final Map<String, SmallDisk> disks = new HashMap<>();
+    private final Map<String, LoopDisk> fileSystems = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** The distributions of nodes that no longer run the initial one. */
     private final Map<String, Distribution> distributionOverrides = new HashMap<>();
@@ -57,6 +59,7 @@ final class NodeFactory {
             Map<String, String> extraEnvironment,
             String logName) {
         Path dataDir = directory.subdirectory(node);
+        mountFileSystem(node);
         if (shape.equipment().contains(Equipment.SMALL_DISK) && !disks.containsKey(node)) {
             disks.put(node, SmallDisk.mount(dataDir));
         }
@@ -75,6 +78,7 @@ final class NodeFactory {
 
     /** Creates an agent without starting it. */
     MureProcess createAgent(String node, List<String> flags, Map<String, String> extraEnvironment) {
+        mountFileSystem(node);
         List<String> allFlags = new ArrayList<>(runtime.flags(node, directory.subdirectory("images")));
         allFlags.addAll(flags);
         return createProcess(new Launch("agent", node, allFlags, extraEnvironment), node + "-agent");
@@ -151,9 +155,22 @@ final class NodeFactory {
 
     /** Frees all disks and resets all clocks. */
     void clearFaults() {
+        fileSystems.values().forEach(LoopDisk::resume);
         disks.values().forEach(SmallDisk::free);
         if (!clocks.isEmpty()) {
             stepClocks(Duration.ZERO);
         }
+    }
+
+    private void mountFileSystem(String node) {
+        if (shape.equipment().contains(Equipment.FILE_SYSTEM) && !fileSystems.containsKey(node)) {
+            fileSystems.put(node, LoopDisk.mount(directory.subdirectory(node), SmallDisk.SIZE_BYTES));
+            disks.put(node, new SmallDisk(directory.subdirectory(node)));
+        }
+    }
+
+    LoopDisk fileSystem(String node) {
+        return Optional.ofNullable(fileSystems.get(node))
+                .orElseThrow(() -> new LabFailure(node + " has no file system of its own"));
     }
 }

@@ -7,15 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A small tmpfs that a test can fill. Requires root. */
+/** A small file system that a test can fill. Requires root. */
 public final class SmallDisk {
 
-    private static final int SIZE_BYTES = 128 << 20;
+    static final int SIZE_BYTES = 128 << 20;
     private static final int BLOCK_BYTES = 4096;
 
     private final Path directory;
 
-    private SmallDisk(Path directory) {
+    SmallDisk(Path directory) {
         this.directory = directory;
     }
 

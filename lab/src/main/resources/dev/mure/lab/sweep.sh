@@ -24,6 +24,14 @@ kill_all() {
     done
 }
 
+disks() {
+    cut -d ' ' -f 2 /proc/mounts | while read -r disk; do
+        case $disk in "$directory"/*) echo "$disk" ;; esac
+    done
+}
+
+# A process that waits for a frozen disk cannot be killed.
+disks | while read -r disk; do fsfreeze --unfreeze "$disk" 2>/dev/null; done
 kill_all
 # Removes the tasks' secrets, which agents keep in tmpfs.
 for node in "$directory"/*/node; do
@@ -34,7 +42,5 @@ for node in "$directory"/*/node; do
         *) rm -rf "/run/mure-$id" "/dev/shm/mure-$id" ;;
     esac
 done
-cut -d ' ' -f 2 /proc/mounts | while read -r disk; do
-    case $disk in "$directory"/*) umount -l "$disk" ;; esac
-done
+disks | while read -r disk; do umount -l "$disk"; done
 [ "$keep" = directory ] || rm -rf "$directory"

@@ -6,19 +6,23 @@ import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.it.https.H2load;
 import dev.mure.it.traffic.EngineHosts;
+import dev.mure.it.traffic.MachineLoss;
 import dev.mure.it.traffic.RequestLoad;
 import dev.mure.it.traffic.RequestLoad.SlowRequest;
 import dev.mure.it.traffic.ServiceLifecycle;
 import dev.mure.it.traffic.ServiceLifecycle.Workload;
+import dev.mure.it.traffic.Visitors;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Network;
+import dev.mure.v1.NodeState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -34,7 +38,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Counts failed requests to a published port on three hosts while the service is updated, scaled, drained and rolled
  * back and leaders are killed. With the process runtime, one request in fifty takes a second. With containers, the
  * agents are restarted too. With {@code --https}, h2load sends requests to a domain instead, as fast as it can.
- * Requires root, to give each node its own network namespace.
+ * With {@code --machine}, GETs go to a domain while one of the machines falls silent or reboots. Requires root, to give each node its own network namespace.
  */
 final class RequestsBenchmark implements Benchmark {
 
@@ -46,13 +50,55 @@ final class RequestsBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--rounds", "--runtime", "--https");
+        return List.of("--rounds", "--runtime", "--https", "--machine");
     }
 
     @Override
     public JsonObject run(CommandLineOptions options) throws Exception {
         int httpsRequests = options.number("--https", 0);
+        String machine = options.choice("--machine", "stays", "silent", "rebooted");
+        if (!machine.equals("stays")) {
+            return measureLoss(machine.equals("rebooted"), options.number("--rounds", 3));
+        }
         return httpsRequests > 0 ? measureHttps(httpsRequests) : measurePublishedPort(options);
+    }
+
+    private static JsonObject measureLoss(boolean reboots, int rounds) throws Exception {
+        Network network = NamespaceNetwork.create();
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network)) {
+            MachineLoss loss = new MachineLoss(cluster, network);
+            loss.prepareShutdown("a3");
+            loss.createService(3);
+            long failed = 0;
+            List<Double> seconds = new ArrayList<>();
+            for (int round = 1; round <= rounds; round++) {
+                try (Visitors visitors = new Visitors(cluster, network, "a1", MachineLoss.DOMAIN)) {
+                    visitors.awaitResponses(20);
+                    if (reboots) {
+                        loss.shutDown("a3");
+                    } else {
+                        loss.silence("a3");
+                    }
+                    loss.awaitState("a3", NodeState.NODE_STATE_DOWN);
+                    visitors.awaitResponses(50);
+                    Visitors.Result result = visitors.stop();
+                    failed += result.failed();
+                    seconds.addAll(result.seconds());
+                }
+                network.heal();
+                cluster.restore();
+                cluster.cli().run("service", "update", "--force", "web").succeeded();
+                BenchMain.progress("round " + round + " of " + rounds);
+            }
+            JsonObject json = new JsonObject();
+            json.addProperty("measured", "GETs to a domain while a machine " + (reboots ? "reboots" : "falls silent"));
+            json.addProperty("requests", seconds.size());
+            json.addProperty("lost", failed);
+            json.addProperty("over_5_s", seconds.stream().filter(time -> time >= 5).count());
+            json.addProperty("slowest_ms", Math.round(1000 * Collections.max(seconds)));
+            return json;
+        }
     }
 
     /** Repeats the changes until that many requests have been sent. */

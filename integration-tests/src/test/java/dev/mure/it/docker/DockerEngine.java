@@ -3,6 +3,7 @@ package dev.mure.it.docker;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.Network;
+import dev.mure.lab.internal.LoopDisk;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.File;
 import java.io.IOException;
@@ -59,7 +60,9 @@ public final class DockerEngine implements AutoCloseable {
         /** The engine has {@code docker0}, like a user's engine. Only effective on a separate host. */
         DEFAULT_BRIDGE,
         /** The engine is the newer one, and stores its images in containerd. */
-        CONTAINERD_STORE
+        CONTAINERD_STORE,
+        /** Its data directory is a {@link #disk} of its own. */
+        OWN_DISK
     }
 
     private final Path socket;
@@ -143,6 +146,11 @@ public final class DockerEngine implements AutoCloseable {
     /** Returns the directory with the data of a volume of the private daemon. */
     public Path volumePath(String volume) {
         return socket.resolveSibling("data/volumes/" + volume + "/_data");
+    }
+
+    /** Requires {@link Trait#OWN_DISK}. */
+    public LoopDisk disk() {
+        return Objects.requireNonNull(daemon).disk.orElseThrow();
     }
 
     /** Returns a client that calls the engine directly, bypassing Mure. */
@@ -235,10 +243,12 @@ public final class DockerEngine implements AutoCloseable {
         private final Path log;
         private final List<String> command;
         private Process process;
+        private final Optional<LoopDisk> disk;
         private boolean killed;
         private final Thread shutdownHook = new Thread(this::stop, "stop-dockerd");
 
-        private PrivateDaemon(TestDirectory directory, Path log, List<String> command) {
+        private PrivateDaemon(TestDirectory directory, Path log, List<String> command, Optional<LoopDisk> disk) {
+            this.disk = disk;
             this.directory = directory;
             this.log = log;
             this.command = command;
@@ -274,7 +284,10 @@ public final class DockerEngine implements AutoCloseable {
             if (traits.contains(Trait.LIVE_RESTORE)) {
                 command.add(LIVE_RESTORE);
             }
-            PrivateDaemon daemon = new PrivateDaemon(directory, directory.path().resolve("dockerd.log"), command);
+            Optional<LoopDisk> disk = traits.contains(Trait.OWN_DISK)
+                    ? Optional.of(LoopDisk.mount(directory.subdirectory("data"), 1L << 30))
+                    : Optional.empty();
+            PrivateDaemon daemon = new PrivateDaemon(directory, directory.path().resolve("dockerd.log"), command, disk);
             daemon.awaitReady();
             return daemon;
         }
@@ -392,6 +405,7 @@ public final class DockerEngine implements AutoCloseable {
 
         /** Stops the daemon, which stops its containers and containerd itself but may leave mounts behind. */
         private void stop() {
+            disk.ifPresent(LoopDisk::resume);
             if (command.contains(LIVE_RESTORE)) {
                 removeContainers();
             }

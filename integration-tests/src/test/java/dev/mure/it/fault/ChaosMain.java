@@ -96,7 +96,9 @@ public final class ChaosMain {
 
     private static ClusterShape shape(Set<FaultRequirement> available) {
         Set<ClusterShape.Equipment> equipment = EnumSet.noneOf(ClusterShape.Equipment.class);
-        if (available.contains(FaultRequirement.DISKS)) {
+        if (available.contains(FaultRequirement.FILE_SYSTEMS)) {
+            equipment.add(ClusterShape.Equipment.FILE_SYSTEM);
+        } else if (available.contains(FaultRequirement.DISKS)) {
             equipment.add(ClusterShape.Equipment.SMALL_DISK);
         }
         if (available.contains(FaultRequirement.CLOCKS)) {

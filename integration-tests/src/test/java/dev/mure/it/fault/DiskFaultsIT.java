@@ -39,10 +39,14 @@ class DiskFaultsIT {
 
     @Test
     void aPowerCutOfAllManagersLosesNoAcknowledgedWrite() {
-        try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "before-the-cut")) {
-            rounds.run(ManagerFault.ALL_LOSE_POWER);
-            writes.assertNoneLost();
-        }
+        rounds.run("power-cut", () -> {
+            try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "before-the-cut")) {
+                writes.awaitCount(30);
+                ManagerFault.ALL_LOSE_POWER.inject(cluster, new Network.Loopback());
+                cluster.awaitReady();
+                writes.assertNoneLost();
+            }
+        });
     }
 
     @ParameterizedTest

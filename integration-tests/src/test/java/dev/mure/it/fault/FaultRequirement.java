@@ -3,6 +3,7 @@ package dev.mure.it.fault;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.lab.SmallDisk;
 import dev.mure.lab.SteppedClock;
+import dev.mure.lab.internal.LoopDisk;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -15,6 +16,7 @@ public enum FaultRequirement {
     DELAY("packets that can be delayed, which need iptables and a C compiler"),
     RESET("connections that can be reset, which need a kernel with CONFIG_INET_DIAG_DESTROY"),
     DISKS("small disks, which need root and tmpfs"),
+    FILE_SYSTEMS("disks that can hang and fail, which need root, loop devices, e2fsprogs and Perl"),
     CLOCKS("clocks that can be set, which need amd64 or aarch64 and a /tmp without noexec");
 
     private final String description;
@@ -32,6 +34,7 @@ public enum FaultRequirement {
             case DELAY -> NamespaceNetwork.canDelay();
             case RESET -> NamespaceNetwork.canResetConnections();
             case DISKS -> SmallDisk.isPossible();
+            case FILE_SYSTEMS -> LoopDisk.isPossible();
             case CLOCKS -> SteppedClock.isPossible();
         };
     }

@@ -212,6 +212,36 @@ public enum ManagerFault {
             FullDiskFault.of(cluster, cluster.follower()).inject();
         }
     },
+    LEADER_DISK_HUNG(FaultRequirement.FILE_SYSTEMS) {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            DiskFault.HANG.inject(cluster, cluster.awaitLeader());
+        }
+    },
+    FOLLOWER_DISK_HUNG(FaultRequirement.FILE_SYSTEMS) {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            DiskFault.HANG.inject(cluster, cluster.follower());
+        }
+    },
+    LEADER_DISK_FAILS(FaultRequirement.FILE_SYSTEMS) {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            DiskFault.IO_ERRORS.inject(cluster, cluster.awaitLeader());
+        }
+    },
+    FOLLOWER_DISK_FAILS(FaultRequirement.FILE_SYSTEMS) {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            DiskFault.IO_ERRORS.inject(cluster, cluster.follower());
+        }
+    },
+    ALL_LOSE_POWER(FaultRequirement.FILE_SYSTEMS) {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            DiskFault.cutPower(cluster, cluster.managers());
+        }
+    },
     LEADER_CLOCK_AN_HOUR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
         void inject(ClusterHarness cluster, Network network) {

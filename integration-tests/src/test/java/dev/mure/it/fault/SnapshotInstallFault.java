@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,20 +45,27 @@ final class SnapshotInstallFault {
      * @param victim selects the manager to kill, given the follower that receives the snapshot
      */
     void inject(UnaryOperator<ManagerNode> victim) {
+        inject(victim, manager -> {
+            manager.process().kill();
+            manager.process().start();
+        });
+    }
+
+    /** Like {@link #inject(UnaryOperator)}, with another fault, which must leave the manager running. */
+    void inject(UnaryOperator<ManagerNode> victim, Consumer<ManagerNode> fault) {
         ManagerNode follower = cluster.follower();
         follower.process().kill();
         IntStream.range(0, SERVICES_PER_SEGMENT).forEach(i -> cluster.control().create(largeService(i)));
         long missedIndex = segmentStarts(cluster.awaitLeader()).getMax();
         IntStream.range(SERVICES_PER_SEGMENT, SERVICES).forEach(i -> cluster.control().create(largeService(i)));
         awaitPurge(missedIndex, follower);
-        ManagerNode killed = victim.apply(follower);
+        ManagerNode chosen = victim.apply(follower);
         follower.process().start();
         await("the leader's snapshot arrives at " + follower.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(POLL_INTERVAL)
                 .pollInterval(POLL_INTERVAL)
                 .until(() -> isReceiving(follower));
-        killed.process().kill();
-        killed.process().start();
+        fault.accept(chosen);
         cluster.awaitReady();
         IntStream.range(0, SERVICES).forEach(i -> cluster.control().remove(name(i)));
     }

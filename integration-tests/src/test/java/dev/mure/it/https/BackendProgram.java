@@ -31,13 +31,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.concurrent.Executors;
 import java.util.zip.CRC32;
 import java.util.zip.CheckedInputStream;
 
 /** The task behind the domains of {@link HttpsIT}: HTTP on target port 80, WebSocket on 81 and gRPC on 82. */
-final class BackendProgram {
+public final class BackendProgram {
 
     /** Responds to each message in upper case, and fails with NOT_FOUND for an empty one. */
     static final MethodDescriptor<StringValue, StringValue> SHOUT = MethodDescriptor
@@ -51,7 +52,7 @@ final class BackendProgram {
 
     private BackendProgram() {}
 
-    static void addImage(ClusterHarness cluster, String name) {
+    public static void addImage(ClusterHarness cluster, String name) {
         cluster.images().add(name,
                 "exec \"$JAVA\" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED "
                         + BackendProgram.class.getName(),
@@ -60,6 +61,13 @@ final class BackendProgram {
     }
 
     public static void main(String[] arguments) throws IOException {
+        if (System.getenv("PORT_81") != null) {
+            serveOtherProtocols();
+        }
+        serveHttp(address(80));
+    }
+
+    private static void serveOtherProtocols() throws IOException {
         serveWebSockets(address(81));
         NettyServerBuilder.forAddress(address(82))
                 .addService(ServerServiceDefinition.builder("test.Echo")
@@ -67,12 +75,11 @@ final class BackendProgram {
                         .build())
                 .build()
                 .start();
-        serveHttp(address(80));
     }
 
     private static InetSocketAddress address(int targetPort) {
         return new InetSocketAddress(InetAddress.getLoopbackAddress(),
-                Integer.parseInt(System.getenv("PORT_" + targetPort)));
+                Integer.parseInt(System.getenv().getOrDefault("PORT_" + targetPort, System.getenv("PORT"))));
     }
 
     private static void serveHttp(InetSocketAddress address) throws IOException {
@@ -101,6 +108,9 @@ final class BackendProgram {
             exchange.getResponseBody().flush();
         });
         server.createContext("/never", _ -> {});
+        // Like /never, but records each request in the file that the query names.
+        server.createContext("/recorded", exchange -> Files.writeString(Path.of(exchange.getRequestURI().getQuery()),
+                exchange.getRequestMethod() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND));
         server.start();
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.cluster.NamespaceNetwork;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -105,33 +106,36 @@ class DeadNodeIT {
                     "redis:3.0.6").succeeded();
             cli.run("node", "update", "--availability", "active", "a1").succeeded();
             cli.run("node", "update", "--availability", "pause", "a2").succeeded();
-            // These clients only listen, so no reset can answer them.
+            // These clients only listen, without keep-alive probes, so no reset can answer them.
+            HostImages.createBusybox(hosts.engine("a1").api());
             for (String server : List.of("cache", "db")) {
-                cli.run("service", "create", "--name", server + "-client", "--network", "back", "--restart-condition",
-                        "none", "--tty", "--entrypoint", "/usr/bin/redis-cli", "redis:3.0.6", "-h", server, "monitor")
+                cli.run("service", "create", "--name", server + "-client", "--network", "back", "bb:1", "/bin/busybox",
+                        "sh", "-c", "{ echo monitor; /bin/busybox sleep 600; } | { /bin/busybox nc " + server
+                                + " 6379; echo ended; }")
                         .succeeded();
-                await().atMost(END_TIMEOUT)
-                        .until(() -> cli.run("service", "logs", server + "-client").out().contains("OK"));
+                await().atMost(END_TIMEOUT).until(() -> logOf(cli, server + "-client").contains("OK"));
             }
-            ObservedService cacheClient = new ObservedService(cluster, "cache-client");
-            ObservedService dbClient = new ObservedService(cluster, "db-client");
             ObservedService db = new ObservedService(cluster, "db");
             String dbTask = db.runningTasks(1).getFirst().getId();
 
             new MachineLoss(cluster, hosts.network()).silence("a2");
 
-            await().atMost(END_TIMEOUT).until(() -> cacheClient.runningTasks(1).isEmpty());
-            await().during(Duration.ofSeconds(20)).atMost(END_TIMEOUT)
-                    .until(() -> dbClient.runningTasks(1).size() == 1);
+            await().atMost(END_TIMEOUT).until(() -> logOf(cli, "cache-client").contains("ended"));
+            await().during(Duration.ofSeconds(20)).atMost(END_TIMEOUT).pollInterval(Duration.ofSeconds(2))
+                    .until(() -> !logOf(cli, "db-client").contains("ended"));
             hosts.network().heal();
             cluster.awaitReady();
             await().atMost(END_TIMEOUT).until(() -> {
-                cli.run("exec", "db-client", "/usr/bin/redis-cli", "-h", "db", "echo", "again");
-                return cli.run("service", "logs", "db-client").out().contains("again");
+                cli.run("exec", "db", "/usr/bin/redis-cli", "echo", "again");
+                return logOf(cli, "db-client").contains("again");
             });
             assertThat(db.tasks()).filteredOn(task -> task.getStatus().getContainer().getStarted())
                     .extracting(Task::getId).containsExactly(dbTask);
         }
+    }
+
+    private static String logOf(MureCli cli, String service) {
+        return cli.run("service", "logs", service).out();
     }
 
     /** Starts a request, and waits until a task has it. */

@@ -5,11 +5,11 @@ import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.images.pushed.PushedImageStore;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.DiskMonitor;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
@@ -151,11 +151,11 @@ final class Agent {
                 TaskNetworking networks =
                         new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId));
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
-                FailedTaskLogs failedLogs = FailedTaskLogs.open(stateDirectory.resolve("failed-task-logs"),
+                SavedLogs savedLogs = SavedLogs.open(stateDirectory,
                         runtime.access(), InstantSource.system());
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, pushedImages, outbox,
                         SupervisionSettings.defaults(), cluster.record().isCleanedUp(nodeId),
-                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(failedLogs),
+                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(savedLogs),
                         disks);
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
@@ -173,7 +173,7 @@ final class Agent {
             TaskStreams streams = new TaskStreams(runtime,
                     () -> new NodeScope(cluster.record().clusterId(), nodeId),
                     address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES),
-                    Optional.of(failedLogs));
+                    Optional.of(savedLogs));
             pushedImages.start(address -> dial(sslContext, address, PushedImageStore.FLOW_CONTROL_WINDOW_BYTES),
                     tasks::pushedImagesInUse);
             CredentialRenewal renewal =
@@ -209,7 +209,8 @@ final class Agent {
                     images, pushedImages, volumes,
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
-                    desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
+                    desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers,
+                    Optional.of(savedLogs));
             if (isNewNode) {
                 Thread.ofVirtual().name("first-session").start(() -> notifySystemdAfterFirstSession(session));
             }
@@ -229,7 +230,7 @@ final class Agent {
                                 () -> cluster.record().managers(),
                                 overlays));
                 try {
-                    runUntilLeft(session, leaver, networks, pushedImages, failedLogs, volumes);
+                    runUntilLeft(session, leaver, networks, pushedImages, savedLogs, volumes);
                 } finally {
                     dockerProxy.ifPresent(DockerSocketProxy::close);
                     networks.closePorts();
@@ -284,7 +285,7 @@ final class Agent {
     }
 
     private void runUntilLeft(SessionClient session, SwarmLeaver leaver, TaskNetworking networks,
-            PushedImageStore pushedImages, FailedTaskLogs failedLogs, AgentVolumes volumes)
+            PushedImageStore pushedImages, SavedLogs savedLogs, AgentVolumes volumes)
             throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
@@ -292,10 +293,10 @@ final class Agent {
             if (!leaver.isDrained()) {
                 throw e;
             }
+            savedLogs.deleteAll(); // First, so that the removal of the containers saves nothing.
             leaver.finish();
             networks.leave();
             pushedImages.deleteAll();
-            failedLogs.deleteAll();
             volumes.leave();
             enrolment.deleteIdentity();
             cluster.update(_ -> ClusterRecord.NONE);

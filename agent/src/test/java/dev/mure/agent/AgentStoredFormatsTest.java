@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.images.pushed.FakeImageLoader;
 import dev.mure.agent.images.pushed.PushedImageStore;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.storage.ClusterFile;
@@ -28,6 +28,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that the on-disk data of released agent versions can be read in full. The samples were created by the
@@ -80,12 +82,13 @@ public class AgentStoredFormatsTest {
         assertThat(StateDirectory.meshKeyFile(state, NODE)).doesNotExist();
     }
 
-    @Test
-    void opensTheLogsOfFailedTasksOfFormat1() throws Exception {
-        unpack("failed-task-logs-1.zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {"failed-task-logs-1.zip", "task-logs-2.zip"})
+    void readsSavedLogs(String sample) throws Exception {
+        unpack(sample, directory);
         List<LogLine> lines = new ArrayList<>();
         try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("process"), "test");
-                FailedTaskLogs logs = FailedTaskLogs.open(directory.resolve("failed-task-logs"), runtime.access(),
+                SavedLogs logs = SavedLogs.open(directory, runtime.access(),
                         InstantSource.system())) {
             logs.read("p7r1f4j8s2u6e0g3l9o5i1dxc", LogPart.getDefaultInstance(),
                     batch -> lines.addAll(batch.getLinesList()));

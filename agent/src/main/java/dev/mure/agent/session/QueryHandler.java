@@ -70,6 +70,8 @@ public final class QueryHandler {
                     streams.abortConnection(query.getAbortConnection());
                     yield response.build();
                 }
+                case LIST_SAVED_LOGS ->
+                        response.setSavedLogsListed(streams.listSavedLogs(query.getListSavedLogs())).build();
                 case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
                 case FIND_MISSING_PATHS -> runtime.sharesFileSystem()
                         ? response.setMissingPaths(missingPaths(query.getFindMissingPaths())).build()

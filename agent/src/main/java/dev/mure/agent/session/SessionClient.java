@@ -2,6 +2,7 @@ package dev.mure.agent.session;
 
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.images.pushed.PushedImageStore;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
@@ -23,6 +24,7 @@ import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Routes;
 import dev.mure.v1.RoutesAck;
+import dev.mure.v1.ServiceIds;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.Welcome;
 import io.grpc.ManagedChannel;
@@ -79,6 +81,7 @@ public final class SessionClient {
     private final Consumer<DesiredNodeState> onDesiredState;
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
+    private final Optional<SavedLogs> savedLogs;
     private final ReconnectSchedule schedule;
     private final CountDownLatch firstSession = new CountDownLatch(1);
     private volatile boolean ownsNode;
@@ -105,7 +108,8 @@ public final class SessionClient {
             Function<String, ManagedChannel> dial,
             SessionSettings settings,
             Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,
-            Supplier<Optional<AttachedContainers>> containers) {
+            Supplier<Optional<AttachedContainers>> containers, Optional<SavedLogs> savedLogs) {
+        this.savedLogs = savedLogs;
         this.nodeId = nodeId;
         this.nodeName = nodeName;
         this.description = description;
@@ -319,7 +323,12 @@ public final class SessionClient {
             }
             case HEARTBEAT_REPLY ->
                     schedule.setWindow(ProtoTime.toDuration(message.getHeartbeatReply().getReconnectWindow()));
-            case DESIRED -> onDesiredState.accept(message.getDesired());
+            case DESIRED -> {
+                savedLogs.ifPresent(logs -> logs.setLimits(message.getDesired().getLogLimits()));
+                onDesiredState.accept(message.getDesired());
+            }
+            case OBSOLETE_LOGS ->
+                    savedLogs.ifPresent(logs -> logs.deleteServices(message.getObsoleteLogs().getIdsList()));
             case WELCOME -> throw new SessionEndedException("a second welcome");
             case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
             case RETAINED_IMAGES -> pushedImages.onRetainedImages(message.getRetainedImages());
@@ -372,6 +381,7 @@ public final class SessionClient {
 
     private void runSender(ManagerStream stream, Duration heartbeat, NodeDescription sentDescription) {
         Optional<AttachedContainers> sent = Optional.empty();
+        Set<String> sentLogs = Set.of();
         try {
             while (true) {
                 Optional<StatusReport> report = outbox.awaitReport(heartbeat);
@@ -388,6 +398,11 @@ public final class SessionClient {
                     attached.filter(_ -> changed).ifPresent(heartbeatMessage::setContainers);
                     inventory.ifPresent(heartbeatMessage::setImages);
                     sent = attached;
+                    Set<String> logs = savedLogs.map(SavedLogs::serviceIds).orElse(Set.of());
+                    if (!logs.equals(sentLogs)) {
+                        heartbeatMessage.setSavedLogs(ServiceIds.newBuilder().addAllIds(logs));
+                        sentLogs = logs;
+                    }
                     stream.send(AgentMessage.newBuilder().setHeartbeat(heartbeatMessage).build(),
                             settings.ackTimeout());
                 }

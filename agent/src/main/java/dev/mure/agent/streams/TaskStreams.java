@@ -1,18 +1,22 @@
 package dev.mure.agent.streams;
 
+import dev.mure.agent.logs.LogSearch;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.ListSavedLogs;
+import dev.mure.v1.LogPart;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.SavedLogsListed;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -51,14 +55,14 @@ public final class TaskStreams implements AutoCloseable {
     private final ContainerRuntime runtime;
     private final Supplier<NodeScope> scope;
     private final SharedChannels channels;
-    private final Optional<FailedTaskLogs> failedLogs;
+    private final Optional<SavedLogs> savedLogs;
     private final Semaphore permits = new Semaphore(MAX_STREAMS);
     /** The connections to ports, by the ids of their streams. */
     private final Map<String, PortConnection> connections = new ConcurrentHashMap<>();
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
 
-    /** Creates an instance for a node that does not retain the logs of failed tasks. */
+    /** Creates an instance for a node that saves no logs. */
     public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial) {
         this(runtime, scope, dial, Optional.empty());
     }
@@ -70,9 +74,9 @@ public final class TaskStreams implements AutoCloseable {
      * @param dial opens a channel to a manager; this class closes the channel
      */
     public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial,
-            Optional<FailedTaskLogs> failedLogs) {
+            Optional<SavedLogs> savedLogs) {
         this.runtime = runtime;
-        this.failedLogs = failedLogs;
+        this.savedLogs = savedLogs;
         this.scope = scope;
         this.channels = new SharedChannels(dial);
     }
@@ -99,6 +103,10 @@ public final class TaskStreams implements AutoCloseable {
             run.close();
             throw e;
         }
+    }
+
+    public SavedLogsListed listSavedLogs(ListSavedLogs query) {
+        return savedLogs.map(logs -> logs.list(query)).orElseGet(SavedLogsListed::getDefaultInstance);
     }
 
     /** Closes a stream's connection to a port, if it is still open, and thereby ends the stream. */
@@ -176,23 +184,35 @@ public final class TaskStreams implements AutoCloseable {
 
     private StreamHandler createHandler(OpenStream request) throws ContainerRuntimeException, InterruptedException {
         String taskId = request.getTaskId();
-        Optional<ExistingContainer> existing = runtime.find(scope.get(), taskId);
+        // A saved log is searched much faster than the engine's.
+        boolean prefersSaved =
+                request.getLog().getSearch() && savedLogs.filter(logs -> logs.hasWhole(taskId)).isPresent();
+        Optional<ExistingContainer> existing = prefersSaved ? Optional.empty() : runtime.find(scope.get(), taskId);
         if (existing.isEmpty()) {
-            FailedTaskLogs retained = failedLogs.filter(logs -> request.hasLog() && logs.has(taskId))
+            SavedLogs saved = savedLogs.filter(logs -> request.hasLog() && logs.has(taskId))
                     .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
                             "task " + taskId + " has no container"));
-            return new StreamHandler(() -> {}, call -> retained.read(taskId, request.getLog(), logSink(call)));
+            return new StreamHandler(() -> {}, call -> saved.read(taskId, request.getLog(), logSink(call)));
         }
         ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {
             case LOG -> new StreamHandler(() -> {},
-                    call -> runtime.access().readLog(container, request.getLog(), logSink(call)));
+                    call -> readLog(container, request.getLog(), logSink(call)));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getStreamId(), request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                             "this agent is too old for the request");
         };
+    }
+
+    private void readLog(ContainerRef container, LogPart part, TaskAccess.LogSink sink)
+            throws ContainerRuntimeException, IOException, InterruptedException {
+        if (part.getSearch()) {
+            LogSearch.ofContainer((whole, search) -> runtime.access().readLog(container, whole, search), part, sink);
+        } else {
+            runtime.access().readLog(container, part, sink);
+        }
     }
 
     private void serve(OpenStream request, StreamHandler handler) {

@@ -2,6 +2,7 @@ package dev.mure.agent.task;
 
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.FileContentCache;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
@@ -10,7 +11,6 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
@@ -91,7 +91,7 @@ final class TaskController {
             NetworkAccess networks, PushedImageProvider pushedImages, StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
             Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd,
-            Optional<FailedTaskLogs> failedLogs, DiskMonitor disks) {
+            Optional<SavedLogs> savedLogs, DiskMonitor disks) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.settings = settings;
@@ -102,7 +102,7 @@ final class TaskController {
         present = !this.container.isAbsent();
         supervisor = Thread.ofVirtual().name("task-" + taskId)
                 .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
-                        reporter, settings, onEnd, failedLogs, disks), log::error));
+                        reporter, settings, onEnd, savedLogs, disks), log::error));
     }
 
     String taskId() {
@@ -298,8 +298,7 @@ final class TaskController {
     }
 
     private void report(TaskAction.Report report) {
-        reporter.report(report, container.state(), container.existing(), probes.ports(), probes.warning(), hasVolume(),
-                assignment.getTimedOut());
+        reporter.report(report, container.state(), container.existing(), probes.ports(), probes.warning(), hasVolume());
     }
 
     private boolean hasVolume() {
@@ -407,6 +406,15 @@ final class TaskController {
     /** Returns true if the container was last known to be running. */
     synchronized boolean isRunning() {
         return container.isRunning();
+    }
+
+    /** Returns the container of a task that has run and terminated. */
+    synchronized Optional<ContainerRef> endedContainer() {
+        return container.existing().filter(_ -> terminated && container.hasRun()).map(ExistingContainer::container);
+    }
+
+    synchronized boolean hasFailed() {
+        return observed == TaskState.TASK_STATE_FAILED;
     }
 
     /** Returns the task's container, which must exist. */

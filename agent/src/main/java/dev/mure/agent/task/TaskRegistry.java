@@ -2,6 +2,7 @@ package dev.mure.agent.task;
 
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.FileContentCache;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -9,7 +10,6 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
@@ -43,7 +43,7 @@ public final class TaskRegistry implements AutoCloseable {
     private final ConcurrentHashMap<String, TaskController> tasks = new ConcurrentHashMap<>();
     private final FileContentCache files;
     private final VolumeRemover volumes;
-    private final Optional<FailedTaskLogs> failedLogs;
+    private final Optional<SavedLogs> savedLogs;
     private final DiskMonitor disks;
     private final PredecessorContainers predecessors;
 
@@ -67,12 +67,12 @@ public final class TaskRegistry implements AutoCloseable {
      *
      * @param cleanedUp true if the containers of predecessor nodes on this host are already cleaned up
      * @param onCleanedUp called when that cleanup is done
-     * @param failedLogs empty if the logs of failed tasks are not retained
+     * @param savedLogs empty if the logs of ended tasks are not saved
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks,
             PushedImageProvider pushedImages, StatusSink statuses, SupervisionSettings settings, boolean cleanedUp,
-            Runnable onCleanedUp, Optional<FailedTaskLogs> failedLogs, DiskMonitor disks) {
-        this.failedLogs = failedLogs;
+            Runnable onCleanedUp, Optional<SavedLogs> savedLogs, DiskMonitor disks) {
+        this.savedLogs = savedLogs;
         this.disks = disks;
         this.nodeId = nodeId;
         this.files = new FileContentCache(nodeId);
@@ -291,7 +291,7 @@ public final class TaskRegistry implements AutoCloseable {
         NodeScope nodeScope = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
         TaskController task =
                 new TaskController(taskId, nodeScope, runtime, files, networks, pushedImages, statuses, settings,
-                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, failedLogs, disks);
+                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, savedLogs, disks);
         task.start();
         return task;
     }

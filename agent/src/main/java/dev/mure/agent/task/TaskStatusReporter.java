@@ -10,7 +10,6 @@ import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.task.TaskAction.Report;
 import dev.mure.agent.task.probe.PortProber;
 import dev.mure.node.Architecture;
-import dev.mure.node.Deadline;
 import dev.mure.node.Platform;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ErrorReason.Code;
@@ -20,7 +19,6 @@ import dev.mure.v1.TaskStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -62,11 +60,9 @@ final class TaskStatusReporter {
     /**
      * Reports the task's current status. The failure of a container that ran is deferred until
      * {@link #flushPendingFailure}.
-     *
-     * @param timedOut true if the task's shutdown counts as a failure
      */
     void report(Report report, ContainerState state, Optional<ExistingContainer> container, PortProber.Result ports,
-            String probeWarning, boolean hasVolume, boolean timedOut) {
+            String probeWarning, boolean hasVolume) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
@@ -77,9 +73,7 @@ final class TaskStatusReporter {
         container.ifPresent(existing -> status.setContainer(describe(existing, state, ports, probeWarning)));
         TaskStatus current = status.build();
         lastStatus = Optional.of(current);
-        boolean failed = report.state() == TaskState.TASK_STATE_FAILED
-                || (timedOut && report.state() == TaskState.TASK_STATE_SHUTDOWN);
-        if (failed && hasRun(state) && container.isPresent()) {
+        if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
             pendingFailure = Optional.of(new PendingFailure(current, container.get().container()));
         } else {
             statuses.report(taskId, current, ReportPriority.of(report.state(), hasSuccessor.test(taskId), hasVolume));
@@ -100,30 +94,20 @@ final class TaskStatusReporter {
     /**
      * Reports a pending failure with the container's last output lines. Call it on the task's thread, without the lock,
      * and after the termination was announced, because a successor that waits to start does not need the output.
-     *
-     * @param saveLog retains the container's log. A restarted agent does not see a reported failure again, so the report
-     *     waits for it, but no longer than for the last lines. It has finished when this method returns
      */
-    void flushPendingFailure(Consumer<ContainerRef> saveLog) throws InterruptedException {
+    void flushPendingFailure() throws InterruptedException {
         if (pendingFailure.isEmpty()) {
             return;
         }
         PendingFailure failure = pendingFailure.get();
-        Deadline deadline = Deadline.after(outputTimeout);
-        Thread saving = Thread.ofVirtual().name("save-log-" + taskId).start(() -> saveLog.accept(failure.container));
-        TaskStatus.Builder status = failure.status.toBuilder();
-        if (status.getState() == TaskState.TASK_STATE_FAILED) {
-            status.addAllLastOutput(lastOutput(failure.container));
-        }
+        TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
         if (status.getErrorReason().getCode() == Code.NON_ZERO_EXIT
                 && ExecFormatError.isIn(status.getLastOutputList())) {
             status.getErrorReasonBuilder().setCode(Code.EXEC_FORMAT_ERROR);
             status.setError(truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
         }
-        boolean _ = saving.join(deadline.remaining());
         statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
         pendingFailure = Optional.empty();
-        saving.join();
     }
 
     private List<String> lastOutput(ContainerRef exited) throws InterruptedException {

@@ -4,13 +4,13 @@ import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
+import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
@@ -46,6 +46,11 @@ final class TaskSupervisor implements Runnable {
      */
     private static final Duration EXIT_EVENT_TIMEOUT = Duration.ofSeconds(5);
 
+    /**
+     * A stopped task's log is saved once it has been left alone for this long, so that saving does not compete with the
+     * update that stopped it. Waiting for the container's removal would lose the log to {@code docker system prune}.
+     */
+    private static final Duration SAVE_DELAY = Duration.ofSeconds(30);
     /** Maximum number of loads of a pushed image for one container. */
     private static final int MAX_LOADS = 3;
 
@@ -56,7 +61,7 @@ final class TaskSupervisor implements Runnable {
     private final NetworkAccess networks;
     private final PushedImageProvider pushedImages;
     private final TaskStatusReporter reporter;
-    private final Optional<FailedTaskLogs> failedLogs;
+    private final Optional<SavedLogs> savedLogs;
     private final DiskMonitor disks;
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
@@ -64,13 +69,14 @@ final class TaskSupervisor implements Runnable {
     /** The desired state at the last failure. A different one need not wait for the backoff. */
     private TaskState desiredAtFailure = TaskState.TASK_STATE_NEW;
     private boolean terminationAnnounced;
+    private boolean logSaved;
 
     /**
      * @param onEnd called when the task has terminated and again when it is done
      */
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, PushedImageProvider pushedImages, TaskStatusReporter reporter,
-            SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<FailedTaskLogs> failedLogs,
+            SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<SavedLogs> savedLogs,
             DiskMonitor disks) {
         this.disks = disks;
         this.task = task;
@@ -82,7 +88,7 @@ final class TaskSupervisor implements Runnable {
         this.reporter = reporter;
         this.settings = settings;
         this.onEnd = onEnd;
-        this.failedLogs = failedLogs;
+        this.savedLogs = savedLogs;
         backoff = Backoff.none(settings);
     }
 
@@ -104,27 +110,36 @@ final class TaskSupervisor implements Runnable {
             terminationAnnounced = true;
             onEnd.accept(task);
         }
-        reporter.flushPendingFailure(this::saveLog);
+        reporter.flushPendingFailure();
         if (task.isDone()) {
             onEnd.accept(task);
         } else if (action == Action.WAIT) {
             backoff = Backoff.none(settings);
-            task.awaitEvent();
+            awaitEventOrSaveLog();
         } else if (!backoff.isRetryDue() && desired == desiredAtFailure) {
             boolean _ = task.awaitEvent(backoff.retryAt().remaining());
         } else {
+            if (action == Action.REMOVE) {
+                saveLog();
+            }
             perform(action, desired);
         }
     }
 
-    private void saveLog(ContainerRef failed) {
-        try {
-            if (failedLogs.isPresent()) {
-                failedLogs.get().save(task.assignment().getServiceId(), failed);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void awaitEventOrSaveLog() throws InterruptedException {
+        if (logSaved || task.endedContainer().isEmpty() || task.assignment().getServiceId().isEmpty()) {
+            task.awaitEvent();
+        } else if (task.hasFailed() || !task.awaitEvent(SAVE_DELAY)) {
+            saveLog();
         }
+    }
+
+    private void saveLog() throws InterruptedException {
+        Optional<ContainerRef> ended = task.endedContainer();
+        if (!logSaved && ended.isPresent() && savedLogs.isPresent()) {
+            savedLogs.get().save(task.assignment(), ended.get());
+        }
+        logSaved |= ended.isPresent();
     }
 
     private void perform(Action action, TaskState desired) {

@@ -425,7 +425,7 @@ class SessionClientTest {
                     cleanup, pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
                     dialer,
                     settings,
-                    new Random(1), _ -> {}, () -> "", Optional::empty);
+                    new Random(1), _ -> {}, () -> "", Optional::empty, Optional.empty());
             thread = Thread.ofVirtual().name("agent").start(() -> {
                 try {
                     client.run();

@@ -2,7 +2,8 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.FailedTaskLogs;
+import dev.mure.agent.logs.SavedLogs;
+import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
@@ -100,10 +101,10 @@ abstract class SupervisionTestBase {
             public void report(VolumeDeletion volume) {
                 volumeReports.add(volume.getName() + ": " + volume.getError());
             }
-        }, settings, cleanedUp, onCleanedUp, failedLogs());
+        }, settings, cleanedUp, onCleanedUp, savedLogs(), new DiskMonitor());
     }
 
-    Optional<FailedTaskLogs> failedLogs() {
+    Optional<SavedLogs> savedLogs() {
         return Optional.empty();
     }
 

@@ -26,6 +26,7 @@ import dev.mure.v1.ManagerStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,12 +152,21 @@ public final class ControlClient {
 
     /** An older leader would silently ignore unknown fields. A newer leader checks the other managers itself. */
     private void requireLeaderSupports(Message request) {
+        requireSupport(request, ManagerStatus::getLeader);
+    }
+
+    /** For a request that any manager may serve, and whose new fields an older one would silently ignore. */
+    public void requireAllManagersSupport(Message request) {
+        requireSupport(request, manager -> manager.getFeatureLevel() > 0 || manager.getLeader());
+    }
+
+    private void requireSupport(Message request, Predicate<ManagerStatus> mayServe) {
         NewFields required = NewFields.of(request);
         if (required.level() > FeatureLevel.FIRST) {
             GetSwarmStatusResponse swarm =
                     call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
             for (ManagerStatus manager : swarm.getManagersList()) {
-                if (manager.getLeader() && FeatureLevel.of(manager.getFeatureLevel()) < required.level()) {
+                if (mayServe.test(manager) && FeatureLevel.of(manager.getFeatureLevel()) < required.level()) {
                     throw new CommandException(ExitCode.FAILURE,
                             required.summary() + ": needs a newer version on " + manager.getNodeName());
                 }

@@ -5,6 +5,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FeatureOptions;
+import dev.mure.v1.LogRange;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.NamedObject;
@@ -41,7 +42,9 @@ public enum Feature {
     PROXY_PROTOCOL(DomainSettings.getDescriptor(), DomainSettings.PROXY_PROTOCOL_FIELD_NUMBER),
     VOLUME_ORDERS(ManagerMessage.getDescriptor(), ManagerMessage.VOLUME_ORDERS_FIELD_NUMBER),
     /** Agents check repositories, know their numbers, and spare protected snapshots. */
-    VERIFIED_BACKUPS(VolumeOrder.getDescriptor(), VolumeOrder.VERIFY_FIELD_NUMBER);
+    VERIFIED_BACKUPS(VolumeOrder.getDescriptor(), VolumeOrder.VERIFY_FIELD_NUMBER),
+    /** Agents save the logs of all tasks that end, and filter logs. */
+    LOG_SEARCH(LogRange.getDescriptor(), LogRange.GREP_FIELD_NUMBER);
 
     private final int level;
 

@@ -304,6 +304,14 @@ public final class Scenario {
         return commit(nodes.reconnectWith(node, description -> description.setShuttingDown(shuttingDown)));
     }
 
+    /** Has the program of a slot's newest task exit with an error. */
+    public Scenario crash(int slot, ErrorReason.Code code) {
+        return commit(nodes.observation(newest(slot), TaskState.TASK_STATE_FAILED,
+                status -> status.setFailure(FailureKind.FAILURE_KIND_APPLICATION).setError("task: non-zero exit (137)")
+                        .setContainer(ContainerStatus.newBuilder().setStarted(true).setExitCode(137))
+                        .setErrorReason(ErrorReason.newBuilder().setCode(code))));
+    }
+
     public Scenario failOnDisk(int slot) {
         return commit(nodes.observation(newest(slot), TaskState.TASK_STATE_REJECTED,
                 status -> status.setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE).setError("input/output error")

@@ -5,7 +5,10 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.features.LogMatcher;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPosition;
@@ -23,7 +26,8 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class ServiceLogs implements Command {
     private static final String HELP_DETAILS =
             "Lines from all nodes are merged in time order. Unreachable nodes are reported and skipped. The tasks'"
-                    + " standard error goes to this command's standard error.";
+                    + " standard error goes to this command's standard error. A period, a text or a revision also reaches"
+                    + " the saved logs of earlier tasks, by default for a week.";
 
     private final boolean forStack;
 
@@ -46,7 +50,8 @@ public final class ServiceLogs implements Command {
                 ? FlagSpecs.command("[OPTIONS] STACK", "Fetch the logs of a stack's services.", "", HELP_DETAILS)
                 : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Fetch the logs of a service or task.",
                         "",
-                        HELP_DETAILS);
+                        HELP_DETAILS)
+                        .value("--revision", "NUMBER", "Show only the tasks of this revision.");
     }
 
     @Override
@@ -57,6 +62,8 @@ public final class ServiceLogs implements Command {
                 .value("--since", "TIME",
                         "Show logs since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
                                 + " minutes ago.")
+                .value("--until", "TIME", "Show logs up to this time.")
+                .value("--grep", "TEXT", "Show only lines that contain this literal, case-sensitive text.")
                 .flag("-t", "--timestamps", "Show timestamps.")
                 .flag("--details", "Show extra details that the engine recorded with each line.")
                 .flag("--raw", "Print the lines without a prefix.")
@@ -76,10 +83,14 @@ public final class ServiceLogs implements Command {
             request.setStack(flags.onlyArgument("STACK"));
         } else {
             request.setTarget(flags.onlyArgument("SERVICE|TASK"));
+            if (flags.has("--revision")) {
+                request.setRevision(flags.positiveNumber("--revision"));
+            }
         }
         LogPrinter printer = new LogPrinter(invocation.environment(),
                 new LogPrinter.Style(flags.isSet("--raw"), flags.isSet("--timestamps"), flags.isSet("--details"),
                         !flags.isSet("--no-task-ids"), flags.isSet("--no-trunc"), !flags.isSet("--no-resolve")));
+        invocation.client().requireAllManagersSupport(request.build());
         new LogReader(invocation.client(), request.build())
                 .read(response -> print(response, printer, invocation));
         printer.endLine();
@@ -95,6 +106,21 @@ public final class ServiceLogs implements Command {
         }
         if (flags.has("--since")) {
             range.setSince(flags.time("--since", now));
+        }
+        if (flags.has("--until")) {
+            range.setUntil(flags.time("--until", now));
+            if (range.getFollow()) {
+                throw new CliUsageException("--until conflicts with --follow: give only one");
+            }
+            if (ProtoTime.toInstant(range.getUntil()).isBefore(ProtoTime.toInstant(range.getSince()))) {
+                throw Flags.invalid("--until", String.valueOf(flags.value("--until")), "a later time than --since");
+            }
+        }
+        if (flags.has("--grep")) {
+            range.setGrep(String.valueOf(flags.value("--grep")));
+            if (range.getGrep().isEmpty() || range.getGrepBytes().size() > LogMatcher.MAX_TEXT_BYTES) {
+                throw new CliUsageException("--grep needs a text of 1 to " + LogMatcher.MAX_TEXT_BYTES + " bytes");
+            }
         }
         return range.build();
     }

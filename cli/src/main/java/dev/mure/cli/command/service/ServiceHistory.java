@@ -16,6 +16,7 @@ import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.Release;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RevisionFailures;
 import dev.mure.v1.RevisionView;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ final class ServiceHistory implements Command {
                 "List the revisions of a service.", "",
                 "STATE marks the current revision, stable revisions (all tasks ran them), rejected ones (rolled back"
                         + " from, or judged bad), those that failed nearly all requests, and the target of 'service"
-                        + " rollback'. DIGEST, COMMIT and MESSAGE"
+                        + " rollback'. FAILURES, DIGEST, COMMIT and MESSAGE"
                         + " appear where they tell releases apart."),
                 "Print only revision numbers.")).build();
     }
@@ -55,6 +56,7 @@ final class ServiceHistory implements Command {
         Listing listing = new Listing(List.of(new Listing.Column("Revision", "REVISION"),
                 new Listing.Column("CreatedSince", "CREATED"), new Listing.Column("Image", "IMAGE"),
                 new Listing.Column("State", "STATE"), new Listing.Column("Tasks", "TASKS"),
+                new Listing.Column("Failures", "FAILURES", revisions.stream().anyMatch(RevisionView::hasFailures)),
                 new Listing.Column("CreatedAt", "CREATED AT", false), new Listing.Column("Digest", "DIGEST", false),
                 new Listing.Column("ShortDigest", "DIGEST", needsDigests),
                 new Listing.Column("Commit", "COMMIT", releases.stream().anyMatch(Release::hasCommit)),
@@ -68,7 +70,8 @@ final class ServiceHistory implements Command {
                     HumanDuration.ago(DockerText.since(revision.getMeta().getCreatedAt(),
                             invocation.environment().time().now())),
                     image(view), state(view, defaultTable),
-                    Integer.toString(view.getRunningTasks()), DockerText.of(revision.getMeta().getCreatedAt()),
+                    Integer.toString(view.getRunningTasks()), failures(view.getFailures()),
+                    DockerText.of(revision.getMeta().getCreatedAt()),
                     digest(revision), ReleaseText.shortDigest(view.getRelease().getDigest()),
                     ReleaseText.shortCommit(view.getRelease().getCommit()), view.getRelease().getMessage());
         }
@@ -77,6 +80,11 @@ final class ServiceHistory implements Command {
 
     private static String image(RevisionView view) {
         return DockerText.withoutDigest(view.getRevision().getTask().getContainer().getImage());
+    }
+
+    private static String failures(RevisionFailures failures) {
+        return failures.getCount()
+                + (failures.getOutOfMemory() == 0 ? "" : " (" + failures.getOutOfMemory() + " out of memory)");
     }
 
     private static String digest(Revision revision) {

@@ -9,7 +9,9 @@ import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.docker.text.ByteSize;
 import dev.mure.features.ProtoTime;
+import dev.mure.features.SavedLogLimits;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.DivergedNode;
 import dev.mure.v1.GetSwarmStatusRequest;
@@ -75,6 +77,14 @@ final class SwarmStatus implements Command {
         if (status.hasPruneImagesAfter()) {
             text.append("Images:  pruned when unused for ")
                     .append(GoDuration.format(ProtoTime.toDuration(status.getPruneImagesAfter()))).append('\n');
+        }
+        if (status.hasLogLimits()) {
+            SavedLogLimits limits = SavedLogLimits.of(status.getLogLimits());
+            text.append("Logs:    ").append(limits.isOff()
+                    ? "not saved"
+                    : "saved for " + GoDuration.format(limits.maxAge()) + ", within "
+                            + ByteSize.format(limits.maxBytes()) + " per node")
+                    .append('\n');
         }
         if (status.getRoot().getReplacing()) {
             text.append("Root:    ").append(RootRotationText.summary(status.getRoot())).append('\n');

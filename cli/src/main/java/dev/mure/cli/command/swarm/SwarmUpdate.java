@@ -7,9 +7,11 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.features.ProtoTime;
+import dev.mure.features.SavedLogLimits;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
+import dev.mure.v1.LogLimits;
 import dev.mure.v1.RotateDataKeyRequest;
 import dev.mure.v1.RotateDataKeyResponse;
 import dev.mure.v1.SetAutolockRequest;
@@ -30,6 +32,8 @@ final class SwarmUpdate implements Command {
     private static final int MAX_HISTORY_LIMIT = 1_000;
     private static final String HOST_ACCESS_FLAG = "--host-access";
     private static final String PRUNE_IMAGES_FLAG = "--prune-images-after";
+    private static final String LOG_RETENTION_FLAG = "--log-retention";
+    private static final String LOG_SIZE_FLAG = "--log-size";
 
     @Override
     public CommandSpec spec() {
@@ -42,12 +46,15 @@ final class SwarmUpdate implements Command {
                 .flag(HOST_ACCESS_FLAG,
                         "Let services use devices, privileged mode and other access to their nodes; disable it with"
                                 + " --host-access=false. Changes no running service.")
+                .value(LOG_RETENTION_FLAG, "DURATION",
+                        "How long nodes keep the logs of tasks that have ended; 0 keeps none (default 168h).")
+                .value(LOG_SIZE_FLAG, "BYTES", "Disk space for those logs on each node (default 1GiB).")
                 .value(PRUNE_IMAGES_FLAG, "DURATION",
                         "Remove pushed images that were neither needed nor pushed for this long, at least 1h; or"
                                 + " never (default). The cluster may hold the only copy.")
                 .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
                 .value(HISTORY_LIMIT_FLAG, "N",
-                        "Number of tasks retained per slot, with their logs, 0 to 1000 (default 5).");
+                        "Number of tasks retained per slot, 0 to 1000 (default 5). With 0, no logs are saved either.");
         return DomainSettingsFlags.declare(specs).build();
     }
 
@@ -56,19 +63,22 @@ final class SwarmUpdate implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
+        Optional<LogLimits> logLimits = logLimits(flags);
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && !flags.has(PRUNE_IMAGES_FLAG)
-                && domainSettings.isEmpty()) {
+                && domainSettings.isEmpty() && logLimits.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
-                    + ", " + PRUNE_IMAGES_FLAG + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
+                    + ", " + LOG_RETENTION_FLAG + ", " + LOG_SIZE_FLAG + ", " + PRUNE_IMAGES_FLAG
+                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
                     + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");
         }
         OptionalInt history =
                 flags.has(HISTORY_LIMIT_FLAG)
                         ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
                         : OptionalInt.empty();
-        if (flags.has(HOST_ACCESS_FLAG) || flags.has(PRUNE_IMAGES_FLAG) || domainSettings.isPresent()) {
-            updateSwarm(invocation, domainSettings);
+        if (flags.has(HOST_ACCESS_FLAG) || flags.has(PRUNE_IMAGES_FLAG) || domainSettings.isPresent()
+                || logLimits.isPresent()) {
+            updateSwarm(invocation, domainSettings, logLimits);
         }
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
@@ -100,7 +110,8 @@ final class SwarmUpdate implements Command {
         return ExitCode.OK;
     }
 
-    private static void updateSwarm(Invocation invocation, Optional<DomainSettingsUpdate> domainSettings) {
+    private static void updateSwarm(Invocation invocation, Optional<DomainSettingsUpdate> domainSettings,
+            Optional<LogLimits> logLimits) {
         UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder().setRequest(invocation.newRequestId(0));
         if (invocation.flags().has(HOST_ACCESS_FLAG)) {
             request.getSwarmUpdateBuilder().setHostAccess(invocation.flags().isSet(HOST_ACCESS_FLAG));
@@ -108,6 +119,7 @@ final class SwarmUpdate implements Command {
         if (invocation.flags().has(PRUNE_IMAGES_FLAG)) {
             request.getSwarmUpdateBuilder().setPruneImagesAfter(ProtoTime.toProto(pruningDelay(invocation.flags())));
         }
+        logLimits.ifPresent(request.getSwarmUpdateBuilder()::setLogLimits);
         domainSettings.ifPresent(request.getSwarmUpdateBuilder()::setDomainSettings);
         invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance());
     }
@@ -123,5 +135,21 @@ final class SwarmUpdate implements Command {
             throw Flags.invalid(PRUNE_IMAGES_FLAG, text, "at least 1h, or never");
         }
         return delay;
+    }
+
+    private static Optional<LogLimits> logLimits(Flags flags) {
+        LogLimits.Builder limits = LogLimits.newBuilder();
+        if (flags.has(LOG_RETENTION_FLAG)) {
+            Duration age = flags.duration(LOG_RETENTION_FLAG);
+            if (age.isNegative() || age.compareTo(SavedLogLimits.MAX_AGE) > 0) {
+                throw Flags.invalid(LOG_RETENTION_FLAG, String.valueOf(flags.value(LOG_RETENTION_FLAG)),
+                        "0 to " + SavedLogLimits.MAX_AGE.toHours() + "h");
+            }
+            limits.setMaxAge(ProtoTime.toProto(age));
+        }
+        if (flags.has(LOG_SIZE_FLAG)) {
+            limits.setMaxBytes(flags.bytes(LOG_SIZE_FLAG));
+        }
+        return limits.hasMaxAge() || limits.hasMaxBytes() ? Optional.of(limits.build()) : Optional.empty();
     }
 }

@@ -1,6 +1,5 @@
 package dev.mure.manager.api.control;
 
-import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
@@ -11,11 +10,8 @@ import dev.mure.manager.api.streams.TaskLogs;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
-import dev.mure.v1.FailedTask;
-import dev.mure.v1.ReadLog;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.Service;
@@ -26,7 +22,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Handles the streaming calls to tasks: logs, exec, run and port forwarding. */
 public final class StreamCalls implements ControlMethods.MethodGroup {
@@ -53,60 +48,17 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
 
     private void readLogs(ReadLogsRequest request, StreamObserver<ReadLogsResponse> out) {
         try {
-            logs.read(selectLogs(Caller.current().visiblePart(state.current()), request), request.getRange(),
-                    request.getReceivedList().stream()
-                            .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
-                    out);
+            logs.read(LogRequests.select(Caller.current().visiblePart(state.current()), request), out);
         } catch (RejectedException e) {
             out.onError(Statuses.of(e));
         }
-    }
-
-    private static TaskLogs.Selection selectLogs(ClusterState state, ReadLogsRequest request) throws RejectedException {
-        if (!request.getStack().isEmpty()) {
-            RequestChecks.require(request.getTarget().isEmpty(), "target: conflicts with stack: specify only one");
-            if (servicesOf(state, request.getStack()).isEmpty()) {
-                throw new RejectedException(RejectedException.Kind.NOT_FOUND,
-                        "no such stack: " + ObjectLookup.formatReference(request.getStack()));
-            }
-            return new TaskLogs.Selection(current -> servicesOf(current, request.getStack()), Optional.empty(),
-                    request.getWithRetainedFailures());
-        }
-        Optional<Task> task = findTask(state, request.getTarget());
-        if (task.isEmpty() && request.getWithRetainedFailures()) {
-            task = findRetainedFailure(state, request.getTarget());
-        }
-        String service =
-                task.isPresent() ? task.get().getServiceId() : findService(state, request.getTarget()).getId();
-        return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId), request.getWithRetainedFailures());
-    }
-
-    /** Resolves a prefix of a failed task's id. A service's exact name takes precedence. */
-    private static Optional<Task> findRetainedFailure(ClusterState state, String target) {
-        if (state.serviceByName(target).isPresent()) {
-            return Optional.empty();
-        }
-        List<Task> matches = state.services().stream()
-                .flatMap(service -> TaskFailures.retained(state, service.getId(), state.clockMillis()).stream())
-                .map(FailedTask::getTask)
-                .filter(task -> task.getId().startsWith(target))
-                .toList();
-        return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
-    }
-
-    private static List<String> servicesOf(ClusterState state, String stack) {
-        return state.services()
-                .stream()
-                .filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack))
-                .map(Service::getId)
-                .toList();
     }
 
     /**
      * Resolves a task by id, slot name or id prefix. Returns empty if the target is a service's exact name or id, which
      * takes precedence.
      */
-    private static Optional<Task> findTask(ClusterState state, String target) throws RejectedException {
+    static Optional<Task> findTask(ClusterState state, String target) throws RejectedException {
         RequestChecks.require(!target.isEmpty(), "target: specify a service or task");
         if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
                 || state.service(target).isPresent()) {
@@ -120,7 +72,7 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
         return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
     }
 
-    private static Service findService(ClusterState state, String target) throws RejectedException {
+    static Service findService(ClusterState state, String target) throws RejectedException {
         try {
             return ObjectLookup.service(state, target);
         } catch (RejectedException e) {

@@ -72,6 +72,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final CloneDetector clones;
     private final ReportedContainers containers = new ReportedContainers();
     private final SessionImages images = new SessionImages();
+    private final SessionLogs savedLogs = new SessionLogs();
     private final SessionVolumeOrders volumeOrders = new SessionVolumeOrders();
     private final PendingChanges pendingChanges = new PendingChanges();
     private final Semaphore wakeups = new Semaphore(0);
@@ -373,6 +374,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         containers.uncommitted(heartbeat, applied.current(), nodeId)
                 .ifPresent(uncommitted -> reports.observeContainers(this, uncommitted));
         reconcileImages(heartbeat, applied.current());
+        savedLogs.takeObsolete(heartbeat, applied.current())
+                .ifPresent(ids -> stream.send(ManagerMessage.newBuilder().setObsoleteLogs(ids).build()));
         if (heartbeat.getUnusedImagesCount() > 0) {
             stream.send(ManagerMessage.newBuilder()
                     .setUnusedImages(UnusedImages.newBuilder()

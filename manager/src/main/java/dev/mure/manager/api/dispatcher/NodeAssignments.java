@@ -1,6 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import dev.mure.manager.planning.AgentCompatibility;
+import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
@@ -191,6 +192,7 @@ final class NodeAssignments {
                 .setSlot(task.getSlot())
                 .setDesired(HeldStops.effectiveDesiredState(state, task))
                 .setShutdownDelayed(HeldStops.isDelayed(state, task))
+                .setDiscardLog(!KeptLogs.areKept(state, task.getServiceId()))
                 .setTimedOut(!TaskStates.isTerminal(task) && RunTimers.stopReason(state, task).isPresent())
                 .addAllAddresses(task.getAddressesList())
                 .addAllVolumeGenerations(VolumeRecords.expectedGenerations(state, task))

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.enrolment;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
@@ -25,6 +26,7 @@ public final class DesiredMembership {
                     .setRole(node.getEnrolment().getRole())
                     .setLeaving(node.getLeaving())
                     .setReportDevices(HostAccessPolicy.isEnabled(state))
+                    .setLogLimits(KeptLogs.limits(state))
                     .addAllRevokedKeyDigests(revokedKeys(state, node.getEnrolment()));
             state.cluster().filter(Cluster::hasTrust).map(Cluster::getTrust)
                     .ifPresent(trust -> membership.setRoot(root(trust, node)));

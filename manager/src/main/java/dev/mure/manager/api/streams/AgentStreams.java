@@ -1,6 +1,7 @@
 package dev.mure.manager.api.streams;
 
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.StreamThread;
@@ -10,6 +11,7 @@ import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.ErrorReason;
+import dev.mure.v1.ListSavedLogs;
 import dev.mure.v1.Node;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.Task;
@@ -101,6 +103,10 @@ public final class AgentStreams {
     void abortConnection(Task task, String streamId) throws StatusException, InterruptedException {
         AgentResponse _ = agents.query(task.getNodeId(),
                 AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT);
+    }
+
+    AgentResult listSavedLogs(String nodeId, ListSavedLogs query) throws InterruptedException {
+        return agents.tryQuery(nodeId, AgentQuery.newBuilder().setListSavedLogs(query).build(), RESPONSE_TIMEOUT);
     }
 
     private String ownAddress() {

@@ -15,22 +15,26 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 
 /**
  * Merges the logs of several tasks in timestamp order. Each task has a producer thread that supplies its lines and
  * blocks until they are consumed; a single thread consumes. While a task is still catching up, the merge waits for its
- * next line; tasks that have caught up are not waited for.
+ * next line; tasks that have caught up are not waited for. Saved logs may be many, so each is added only when the merge
+ * nears its first line.
  */
 final class LogMerger {
 
     private static final int MAX_LINES_PER_RESPONSE = 1_000;
+    /** Saved logs are added early while fewer logs than this are being read, so that several nodes search at once. */
+    private static final int LOOKAHEAD = 4;
 
     private static final class Source {
         private final Deque<LogLine> lines = new ArrayDeque<>();
         private Optional<LogPosition> caughtUp = Optional.empty();
         private boolean catchingUp = true;
-        private final long waitDeadlineNanos;
+        private long waitDeadlineNanos;
 
         Source(long waitDeadlineNanos) {
             this.waitDeadlineNanos = waitDeadlineNanos;
@@ -45,11 +49,13 @@ final class LogMerger {
     private final Deque<ReadLogsResponse> notices = new ArrayDeque<>();
     private final long timeout;
     private final LongSupplier nanoTime;
+    /** No later line is emitted, because a log that has yet to be added may start there. */
+    private Timestamp horizon = Timestamps.MAX_VALUE;
     private boolean allAdded;
     private boolean stopped;
 
     /**
-     * @param timeout how long to wait for a task that has not sent anything yet
+     * @param timeout how long to wait for a task that shows no progress
      */
     LogMerger(Duration timeout, LongSupplier nanoTime) {
         this.timeout = timeout.toNanos();
@@ -60,6 +66,27 @@ final class LogMerger {
     synchronized void add(String taskId, ReadLogsResponse notice) {
         sources.put(taskId, new Source(nanoTime.getAsLong() + timeout));
         notices.add(notice);
+        notifyAll();
+    }
+
+    /** Emits no lines while tasks are being added, until {@link #awaitTurn} or {@link #release}. */
+    synchronized void holdBack() {
+        horizon = Timestamps.MIN_VALUE;
+    }
+
+    /** Emits the lines up to the start of the next log, and blocks until that log should be added. */
+    synchronized void awaitTurn(Timestamp start) throws InterruptedException {
+        horizon = start;
+        notifyAll();
+        while (sources.values().stream().filter(source -> source.catchingUp).count() >= LOOKAHEAD
+                && (remainingWaitNanos().isPresent() || earliestSource().isPresent())) {
+            wait();
+        }
+    }
+
+    /** Emits all lines again. */
+    synchronized void release() {
+        horizon = Timestamps.MAX_VALUE;
         notifyAll();
     }
 
@@ -98,6 +125,7 @@ final class LogMerger {
         while (!source.isDrained()) {
             wait();
         }
+        source.waitDeadlineNanos = nanoTime.getAsLong() + timeout;
     }
 
     /** Stops waiting for a task. Its later lines are emitted as they arrive. */
@@ -135,6 +163,7 @@ final class LogMerger {
             if (wait.isPresent()) {
                 TimeUnit.NANOSECONDS.timedWait(this, Math.max(1, wait.get()));
             } else {
+                notifyAll(); // The wait for a task may just have timed out.
                 wait();
             }
         }
@@ -157,7 +186,8 @@ final class LogMerger {
     private Optional<Map.Entry<String, Source>> earliestSource() {
         return sources.entrySet()
                 .stream()
-                .filter(entry -> !entry.getValue().isDrained())
+                .filter(entry -> !entry.getValue().isDrained()
+                        && Timestamps.compare(headTimestamp(entry.getValue()), horizon) <= 0)
                 .min((a, b) -> Timestamps.compare(headTimestamp(a.getValue()), headTimestamp(b.getValue())));
     }
 
@@ -171,14 +201,14 @@ final class LogMerger {
 
     /** Removes and returns the task's lines that precede the lines of all other tasks. */
     private ReadLogsResponse drain(String taskId, Source source) {
-        Optional<Timestamp> limit = sources.values()
+        Timestamp limit = sources.values()
                 .stream()
                 .filter(other -> other != source && !other.lines.isEmpty())
                 .map(other -> other.lines.getFirst().getAt())
-                .min(Timestamps.comparator());
+                .reduce(horizon, BinaryOperator.minBy(Timestamps.comparator()));
         LogLines.Builder batch = LogLines.newBuilder();
         while (!source.lines.isEmpty() && batch.getLinesCount() < MAX_LINES_PER_RESPONSE && (batch.getLinesCount() == 0
-                || limit.isEmpty() || Timestamps.compare(source.lines.getFirst().getAt(), limit.get()) <= 0)) {
+                || Timestamps.compare(source.lines.getFirst().getAt(), limit) <= 0)) {
             batch.addLines(source.lines.removeFirst());
         }
         if (source.lines.isEmpty() && source.caughtUp.isPresent()) {

@@ -1,16 +1,14 @@
 package dev.mure.manager.api.streams;
 
+import dev.mure.features.LogMatcher;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentStreamMessage;
-import dev.mure.v1.FailedTask;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -19,27 +17,25 @@ import dev.mure.v1.LogRange;
 import dev.mure.v1.LogSource;
 import dev.mure.v1.Node;
 import dev.mure.v1.OpenStream;
+import dev.mure.v1.ReadLog;
 import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
-import dev.mure.v1.TaskState;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Streams task logs to clients. Each reader has its own streams to the agents, so a slow reader does not affect the
@@ -50,45 +46,6 @@ public final class TaskLogs {
     private static final Duration FIRST_LINE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /**
-     * The tasks whose logs are requested.
-     *
-     * @param serviceIds resolves the ids of their services
-     * @param taskId a single task; if empty, all tasks of the services
-     * @param withRetainedFailures true to include the failed tasks that have left the task history
-     */
-    public record Selection(Function<ClusterState, List<String>> serviceIds, Optional<String> taskId,
-            boolean withRetainedFailures) {
-
-        /** Returns the tasks by id. */
-        private Map<String, Task> tasks(ClusterState state) {
-            Map<String, Task> tasks = new LinkedHashMap<>();
-            taskId.flatMap(state::task).ifPresent(task -> tasks.put(task.getId(), task));
-            for (String serviceId : serviceIds.apply(state)) {
-                if (taskId.isEmpty()) {
-                    state.tasksOfService(serviceId).forEach(task -> tasks.put(task.getId(), task));
-                }
-                if (withRetainedFailures) {
-                    TaskFailures.retained(state, serviceId, state.clockMillis()).stream()
-                            .map(FailedTask::getTask)
-                            .filter(task -> taskId.isEmpty() || taskId.get().equals(task.getId()))
-                            .forEach(task -> tasks.put(task.getId(), task));
-                }
-            }
-            return tasks;
-        }
-
-        /** True if more tasks may still start to write logs. */
-        private boolean mayGrow(ClusterState state) {
-            return taskId.isPresent()
-                    ? state.task(taskId.get())
-                            .filter(task -> !hasLog(task) && !TaskStates.isTerminal(task.getStatus().getState()))
-                            .isPresent()
-                    : serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream())
-                            .anyMatch(service -> !service.getRemoved());
-        }
-    }
-
     private final AppliedState state;
     private final AgentStreams agents;
     private final Semaphore readerPermits = new Semaphore(Limits.LOG_READERS);
@@ -98,13 +55,8 @@ public final class TaskLogs {
         this.agents = agents;
     }
 
-    /**
-     * Starts streaming and returns immediately.
-     *
-     * @param received by task id, the position up to which the client has already read
-     */
-    public void read(Selection selection, LogRange range, Map<String, LogPosition> received,
-            StreamObserver<ReadLogsResponse> out) {
+    /** Starts streaming and returns immediately. */
+    public void read(LogSelection selection, StreamObserver<ReadLogsResponse> out) {
         BlockingCall<Void, ReadLogsResponse> client = BlockingCall.serverStreaming(out);
         if (!readerPermits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED
@@ -114,7 +66,7 @@ public final class TaskLogs {
         }
         StreamThread.start("logs", () -> {
             try {
-                new Reader(selection, range, received).send(client);
+                new Reader(selection).send(client);
             } finally {
                 readerPermits.release();
             }
@@ -124,17 +76,18 @@ public final class TaskLogs {
     /** The log stream of one client. */
     private final class Reader {
 
-        private final Selection selection;
+        private final LogSelection selection;
         private final LogRange range;
         private final Map<String, LogPosition> received;
         private final LogMerger merger = new LogMerger(FIRST_LINE_TIMEOUT, System::nanoTime);
         private final Set<String> addedTaskIds = new HashSet<>();
         private final Set<String> reportedProblems = new HashSet<>();
 
-        Reader(Selection selection, LogRange range, Map<String, LogPosition> received) {
+        Reader(LogSelection selection) {
             this.selection = selection;
-            this.range = range;
-            this.received = received;
+            this.range = selection.request().getRange();
+            this.received = selection.request().getReceivedList().stream()
+                    .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last));
         }
 
         void send(BlockingCall<Void, ReadLogsResponse> client) {
@@ -188,25 +141,30 @@ public final class TaskLogs {
         private void discoverTasks(ExecutorService threads) {
             try (AppliedState.ChangeSubscription changes = state.subscribe("logs",
                     delta -> delta.restored()
-                            || !Collections.disjoint(delta.services(), selection.serviceIds.apply(state.current())))) {
-                while (true) {
+                            || !Collections.disjoint(delta.services(),
+                                    selection.serviceIds().apply(state.current())))) {
+                for (boolean first = true;; first = false) {
                     ClusterState snapshot = state.current();
                     Map<String, Task> tasks = selection.tasks(snapshot);
+                    SavedLogListing saved = first && selection.isSearch() && selection.taskId().isEmpty()
+                            ? SavedLogListing.query(agents, snapshot, selection)
+                            : SavedLogListing.NONE;
+                    saved.problems().forEach(this::reportProblem);
+                    merger.holdBack();
                     addedTaskIds.retainAll(tasks.keySet());
                     for (Task task : tasks.values()) {
-                        if (!hasLog(task) || addedTaskIds.contains(task.getId())) {
-                            continue;
-                        }
-                        if (merger.size() >= Limits.LOG_TASKS) {
-                            reportProblem("only " + Limits.LOG_TASKS
-                                    + " tasks can be read at a time: specify a task to read any of the others");
-                        } else {
+                        if (LogSelection.hasLog(task) && !addedTaskIds.contains(task.getId())
+                                && add(snapshot, task, threads)) {
                             addedTaskIds.add(task.getId());
-                            merger.add(task.getId(),
-                                    ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
-                            threads.execute(() -> streamLog(task));
                         }
                     }
+                    for (SavedLogListing.Entry log : saved.logs()) {
+                        if (!addedTaskIds.contains(log.task().getId())) {
+                            merger.awaitTurn(log.firstLineAt());
+                            boolean _ = add(snapshot, log.task(), threads);
+                        }
+                    }
+                    merger.release();
                     if (!range.getFollow() || !selection.mayGrow(snapshot)) {
                         merger.finishAdding();
                         return;
@@ -216,6 +174,18 @@ public final class TaskLogs {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
+        }
+
+        /** Starts reading a task's log; returns false if too many are being read. */
+        private boolean add(ClusterState snapshot, Task task, ExecutorService threads) {
+            if (merger.size() >= Limits.LOG_TASKS) {
+                reportProblem("only " + Limits.LOG_TASKS
+                        + " tasks can be read at a time: specify a task to read any of the others");
+                return false;
+            }
+            merger.add(task.getId(), ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
+            threads.execute(() -> streamLog(task));
+            return true;
         }
 
         private void streamLog(Task task) {
@@ -244,7 +214,7 @@ public final class TaskLogs {
         private void streamLog(Task task, Optional<LogPosition> from)
                 throws StreamBrokenException, InterruptedException {
             Optional<LogPosition> position = from;
-            LogPart.Builder part = LogPart.newBuilder().setRange(range);
+            LogPart.Builder part = LogPart.newBuilder().setRange(range).setSearch(selection.isSearch());
             from.ifPresent(part::setAfter);
             try {
                 BlockingCall<AgentStreamMessage, TaskInput> stream =
@@ -255,8 +225,13 @@ public final class TaskLogs {
                         if (output.hasTrouble()) {
                             throw new StreamBrokenException(output.getTrouble(), true, position);
                         }
-                        merger.put(task.getId(), output.getLog());
-                        position = lastPosition(output.getLog()).or(() -> from);
+                        if (output.getLog().hasRotatedAt()) {
+                            reportProblem(SavedLogListing.incomplete(taskName(state.current(), task),
+                                    output.getLog().getRotatedAt()));
+                        }
+                        merger.put(task.getId(), matching(output.getLog()));
+                        Optional<LogPosition> last = lastPosition(output.getLog());
+                        position = last.isPresent() ? last : position;
                     }
                 } finally {
                     stream.complete();
@@ -267,16 +242,27 @@ public final class TaskLogs {
             }
         }
 
+        /** Older agents do not filter. */
+        private LogLines matching(LogLines lines) {
+            if (!selection.isSearch()) {
+                return lines;
+            }
+            LogMatcher matcher = new LogMatcher(range);
+            return lines.toBuilder().clearLines()
+                    .addAllLines(lines.getLinesList().stream().filter(matcher::matches).toList()).build();
+        }
+
         /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */
         private void reportProblem(Task task, String reason, boolean taskSpecific) {
             ClusterState snapshot = state.current();
-            if (taskSpecific && selection.taskId.isEmpty() && snapshot.task(task.getId()).isEmpty()) {
+            if (taskSpecific && selection.taskId().isEmpty() && !selection.isSearch()
+                    && snapshot.task(task.getId()).isEmpty()) {
                 return; // The log was not retained, which would otherwise be reported on every read for a week.
             }
             String node = snapshot.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
-                    : "node " + node + " can't be reached: the output of its tasks is missing";
+                    : SavedLogListing.unreachable(node);
             reportProblem(message);
         }
 
@@ -318,31 +304,23 @@ public final class TaskLogs {
         return Optional.of(LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build());
     }
 
-    /** True if the task's process was started. */
-    private static boolean hasLog(Task task) {
-        TaskState observed = task.getStatus().getState();
-        return !task.getNodeId().isEmpty() && task.getStatus().hasContainer()
-                && observed.getNumber() >= TaskState.TASK_STATE_STARTING_VALUE
-                && observed != TaskState.TASK_STATE_REJECTED;
-    }
-
     private static LogSource source(ClusterState state, Task task) {
         LogSource.Builder source = LogSource.newBuilder()
                 .setTaskId(task.getId())
                 .setServiceId(task.getServiceId())
+                .setServiceName(LogSelection.serviceName(state, task.getServiceId()))
                 .setNodeId(task.getNodeId())
                 .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""));
-        state.service(task.getServiceId()).ifPresent(service -> {
-            source.setServiceName(service.getName());
-            if (service.hasReplicated()) {
-                source.setSlot(task.getSlot()).setSlots(service.getReplicated().getReplicas());
-            }
-        });
+        Optional<Service> service = state.service(task.getServiceId());
+        if (service.filter(Service::hasGlobal).isEmpty()) {
+            source.setSlot(task.getSlot());
+            service.ifPresent(existing -> source.setSlots(existing.getReplicated().getReplicas()));
+        }
         return source.build();
     }
 
     private static String taskName(ClusterState state, Task task) {
-        return state.service(task.getServiceId()).map(Service::getName).orElse("") + "." + task.getSlot() + "."
+        return LogSelection.serviceName(state, task.getServiceId()) + "." + task.getSlot() + "."
                 + task.getId().substring(0, Math.min(12, task.getId().length()));
     }
 }

@@ -6,6 +6,7 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
 import dev.mure.manager.api.enrolment.RootViews;
 import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.state.history.LostHistory;
@@ -74,6 +75,7 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setHttpAddress(httpAddress);
         state.cluster().filter(Cluster::hasPruneImagesAfter)
                 .ifPresent(cluster -> response.setPruneImagesAfter(cluster.getPruneImagesAfter()));
+        state.cluster().filter(Cluster::hasLogLimits).ifPresent(_ -> response.setLogLimits(KeptLogs.limits(state)));
         member.leaderSince().ifPresent(since -> response.setLeaderSince(ProtoTime.toTimestamp(since)));
         quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(ProtoTime.toTimestamp(since)));
         return response.build();

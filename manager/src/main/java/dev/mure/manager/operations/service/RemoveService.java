@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.service;
 
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -19,10 +20,16 @@ import java.util.Optional;
 /**
  * Marks a service as removed, which frees its name immediately, and sets its tasks' desired state to REMOVE. Tasks
  * beyond the first few hundred are left to the planners, which remove them in batches. Its one-off tasks go with it.
+ *
+ * @param keepsLogs true for a rollback, whose cause is in these logs
  */
-public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
+public record RemoveService(String reference, boolean keepsLogs) implements Decision<RemoveServiceResponse> {
 
     private static final int MAX_TASKS_PER_TRANSACTION = 500;
+
+    public RemoveService(String reference) {
+        this(reference, false);
+    }
 
     @Override
     public DecisionResult<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -39,6 +46,9 @@ public record RemoveService(String reference) implements Decision<RemoveServiceR
                 mutations.addAll(new RemoveService(run.getId()).decide(pending, nowMillis).mutations());
             }
         }
+        mutations.addAll(keepsLogs
+                ? KeptLogs.keep(pending, service)
+                : KeptLogs.discard(pending, earlier -> earlier.getName().equals(service.getName())));
         mutations.addAll(ServiceLogins.removeAll(pending, service.getId()));
         return new DecisionResult<>(mutations, Optional.empty(),
                 RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -46,6 +47,7 @@ public record RemoveStack(String name, IdSource ids) implements Decision<RemoveS
             }
             response.addChanges(change);
         }
+        transaction.add(KeptLogs.discard(transaction.state(), service -> service.getStack().equals(name)));
         // Only now, so that the secrets with which the backups in S3 can be restored are left.
         new StackBackups(transaction).end(name);
         transaction.put(NamedObject.newBuilder()

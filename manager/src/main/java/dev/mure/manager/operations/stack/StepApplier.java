@@ -59,7 +59,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         ServiceChanges changes = new ServiceChanges(transaction);
         if (removesService) {
             if (service.isPresent()) {
-                transaction.add(new RemoveService(service.get().getId()));
+                transaction.add(new RemoveService(service.get().getId(), rollingBack));
             }
         } else if (service.isEmpty()) {
             changes.create(ids.next(), target);

@@ -65,7 +65,10 @@ public final class StackIsolation {
 
     private ClusterState build() {
         state.cluster().ifPresent(cluster -> records
-                .add(SnapshotRecord.newBuilder().setCluster(cluster.toBuilder().clearClientCertificates()).build()));
+                .add(SnapshotRecord.newBuilder().setCluster(cluster.toBuilder().clearClientCertificates()
+                        .clearRolledBackServices().addAllRolledBackServices(cluster.getRolledBackServicesList().stream()
+                                .filter(service -> service.getStack().equals(stack)).toList()))
+                        .build()));
         state.nodes().forEach(node -> records.add(SnapshotRecord.newBuilder().setNode(node).build()));
         for (Service service : state.services()) {
             if (StackLabel.belongsTo(service.getLabelsList(), stack)) {

@@ -12,6 +12,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.Urgency;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -180,6 +181,12 @@ public final class Explanations {
         boolean lacksData =
                 slotFindings.stream().anyMatch(finding -> finding.cause().problem() == ProblemKind.DATA_ELSEWHERE);
         findings.addAll(lacksData ? 0 : findings.size(), slotFindings);
+        // A crash loop and a failed update already report these failures.
+        if (serviceCause.filter(cause -> cause.urgency() != Urgency.URGENCY_NOTE).isEmpty()
+                && slotFindings.stream().allMatch(finding -> finding.cause().failedTask().isEmpty())) {
+            new RecurringFailureCauses(state, nowMillis).of(service)
+                    .ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        }
         new MoveCauses(state).of(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         endpointCauses(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         backupCauses.of(service).forEach(cause -> findings.add(Finding.of(service, cause)));

@@ -199,7 +199,7 @@ record FailureAdvice(ClusterState state) {
                 : Optional.empty();
     }
 
-    private static Advice memoryAdvice(TaskSpec spec, String service) {
+    static Advice memoryAdvice(TaskSpec spec, String service) {
         String text = spec.getResources().getLimits().getMemoryBytes() > 0
                 ? "raise the memory limit"
                 : "reserve the memory it needs, so that it is scheduled on a node with enough capacity";

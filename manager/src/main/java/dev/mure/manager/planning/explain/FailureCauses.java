@@ -113,7 +113,7 @@ record FailureCauses(ClusterState state, long nowMillis, TaskProblem taskProblem
                     .collect(Collectors.joining(", ")));
         }
         if (problem == ProblemKind.OUT_OF_MEMORY) {
-            lines.add(memoryDetail(failed));
+            lines.add(memoryDetail(state, failed));
         }
         if (problem == ProblemKind.PROGRAM_KILLED) {
             lines.add("exit code 137 is SIGKILL: it was killed, or the machine ran out of memory");
@@ -127,7 +127,7 @@ record FailureCauses(ClusterState state, long nowMillis, TaskProblem taskProblem
         return lines;
     }
 
-    private String memoryDetail(Task failed) {
+    static String memoryDetail(ClusterState state, Task failed) {
         long limit = state.revision(failed.getServiceId(), failed.getRevision())
                 .map(Revision::getTask)
                 .map(spec -> spec.getResources().getLimits().getMemoryBytes())

@@ -25,7 +25,15 @@ import java.util.Set;
 /** Finds outages of the services that a service depends on according to its stack's files, directly or not. */
 public final class Dependencies {
 
+    /** A program that found its dependency down may be reported after that dependency is back. */
+    private static final long OUTAGE_MARGIN_MILLIS = 2_000;
+
     private Dependencies() {}
+
+    /** True if a dependency had no healthy task when the task failed, or has lacked one since. */
+    public static boolean wasDownAtFailure(ClusterState state, Service service, Task failed) {
+        return downSince(state, service, failed.getStatus().getClockMillis() - OUTAGE_MARGIN_MILLIS).isPresent();
+    }
 
     /** Returns the name of a dependency that has had no healthy task at some moment since a state time. */
     public static Optional<String> downSince(ClusterState state, Service service, long sinceMillis) {

@@ -4,13 +4,17 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.RecurringFailures;
 import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.judging.Dependencies;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailedTask;
 import dev.mure.v1.FailureHistory;
+import dev.mure.v1.FailureKind;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -51,7 +55,8 @@ final class FailurePlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         long failingServices = 0; // Counted when the first event is due.
         for (Service service : changed.affectedServicesIn(state)) {
-            FailureHistory history = TaskFailures.of(state, service.getId());
+            FailureHistory history =
+                    RecurringFailures.withoutOutdated(TaskFailures.of(state, service.getId()), service);
             boolean batching = isBatching(state, history);
             if (batching && nowMillis < batchEndMillis(history)) {
                 plan.wakeAt(TimerKey.service(service.getId()), batchEndMillis(history));
@@ -125,8 +130,22 @@ final class FailurePlanner implements Planner {
             if (next.getRetainedCount() > RETAINED_FAILURES) {
                 next.removeRetained(0);
             }
+            if (isFailureOfProgram(state, service, task)) {
+                next = RecurringFailures.add(state, service, next.build(), next.getNewest()).toBuilder();
+            }
         }
         return next.build();
+    }
+
+    /** False for jobs, which have their own reports, and where the node or a dependency is the likelier cause. */
+    private static boolean isFailureOfProgram(ClusterState state, Service service, Task task) {
+        return !service.hasJob() && task.getStatus().getState() == TaskState.TASK_STATE_FAILED
+                && task.getStatus().getFailure() == FailureKind.FAILURE_KIND_APPLICATION
+                && task.getStatus().getContainer().getStarted()
+                && state.node(task.getNodeId())
+                        .filter(node -> NodeConditions.isShuttingDown(node) || NodeConditions.hasDiskFault(node))
+                        .isEmpty()
+                && !Dependencies.wasDownAtFailure(state, service, task);
     }
 
     private static FailedTask copyOf(ClusterState state, Task task) {

@@ -26,9 +26,6 @@ public final class FailureRule {
     private static final ExponentialBackoff INFRASTRUCTURE_BACKOFF =
             new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
-    /** A program that found its dependency down may be reported after that dependency is back. */
-    private static final long OUTAGE_MARGIN_MILLIS = 2_000;
-
     private final ClusterState state;
 
     public FailureRule(ClusterState state) {
@@ -80,8 +77,8 @@ public final class FailureRule {
                 || !slot.getFailedTaskId().isEmpty()) {
             return false;
         }
-        if (!slot.getLastInfrastructureTaskId().equals(failed.getId()) && Dependencies
-                .downSince(state, service, failed.getStatus().getClockMillis() - OUTAGE_MARGIN_MILLIS).isEmpty()) {
+        if (!slot.getLastInfrastructureTaskId().equals(failed.getId())
+                && !Dependencies.wasDownAtFailure(state, service, failed)) {
             return false;
         }
         slot.setInfrastructureFailures(Math.max(1, slot.getInfrastructureFailures()))

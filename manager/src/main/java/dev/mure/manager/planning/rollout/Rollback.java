@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Makes an older revision the current one again. Unlike in Docker, a rollback targets the last revision that is known
@@ -43,8 +44,14 @@ public final class Rollback {
      * one or no longer runnable.
      */
     public static Optional<Revision> target(ClusterState state, Service service) {
+        return target(state, service, _ -> true);
+    }
+
+    /** Like {@link #target(ClusterState, Service)}, among the revisions that pass a test. */
+    public static Optional<Revision> target(ClusterState state, Service service, Predicate<Revision> eligible) {
         List<Revision> candidates = state.revisionsOf(service.getId())
                 .stream()
+                .filter(eligible)
                 .filter(revision -> !revision.getRejected() && isAlternative(state, service, revision)
                         && !isKnownToFail(state, service, revision))
                 .toList();

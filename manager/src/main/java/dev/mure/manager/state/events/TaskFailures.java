@@ -13,7 +13,7 @@ public final class TaskFailures {
     /** The action of a service's event for failed tasks. Docker has no such event. */
     public static final String EVENT_ACTION = "task-failed";
 
-    /** Agents retain the log of a failed task for as long. */
+    /** By default, agents keep the log of a task for as long. */
     private static final Duration RETENTION = Duration.ofDays(7);
 
     private TaskFailures() {}
@@ -41,10 +41,16 @@ public final class TaskFailures {
 
     /** Returns the failed tasks that have left the task history, but whose nodes retain their logs; oldest first. */
     public static List<FailedTask> retained(ClusterState state, String serviceId, long nowMillis) {
-        return of(state, serviceId).getRetainedList().stream()
+        return recent(state, serviceId, nowMillis).stream()
                 .filter(failed -> state.task(failed.getTask().getId()).isEmpty()
-                        && state.node(failed.getTask().getNodeId()).isPresent()
-                        && nowMillis - failed.getTask().getStatus().getClockMillis() < RETENTION.toMillis())
+                        && state.node(failed.getTask().getNodeId()).isPresent())
+                .toList();
+    }
+
+    /** Returns the last failed tasks of the past week that had started, oldest first. */
+    public static List<FailedTask> recent(ClusterState state, String serviceId, long nowMillis) {
+        return of(state, serviceId).getRetainedList().stream()
+                .filter(failed -> nowMillis - failed.getTask().getStatus().getClockMillis() < RETENTION.toMillis())
                 .toList();
     }
 }

@@ -19,10 +19,12 @@ import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.RecurringFailures;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
@@ -166,6 +168,11 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
         private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision) {
             RevisionView.Builder view = RevisionView.newBuilder();
+            RecurringFailures.totalsOf(TaskFailures.of(state, revision.getServiceId()), revision.getNumber())
+                    .ifPresent(view::setFailures);
+            TaskFailures.recent(state, revision.getServiceId(), state.clockMillis()).stream()
+                    .filter(failed -> failed.getTask().getRevision() == revision.getNumber())
+                    .forEach(view::addFailedTasks);
             state.revisionsOf(revision.getServiceId())
                     .stream()
                     .filter(other -> other.getNumber() < revision.getNumber())

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.trust;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
+import dev.mure.features.SavedLogLimits;
 import dev.mure.manager.api.control.swarm.SetHostAccess;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
 import dev.mure.manager.operations.NextState;
@@ -16,6 +17,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.LogLimits;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RotateJoinTokenRequest;
 import dev.mure.v1.SwarmUpdate;
@@ -66,6 +68,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         if (update.hasPruneImagesAfter()) {
             steps.add((Decision<Boolean>) (state, _) -> setImagePruning(state));
         }
+        if (update.hasLogLimits()) {
+            steps.add((Decision<Boolean>) (state, _) -> setLogLimits(state));
+        }
         if (update.hasDomainSettings()) {
             steps.add(new SetDomainSettings(update.getDomainSettings()));
         }
@@ -111,6 +116,27 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         Cluster changed =
                 (never ? cluster.toBuilder().clearPruneImagesAfter() : cluster.toBuilder().setPruneImagesAfter(delay))
                         .build();
+        return store(cluster, changed);
+    }
+
+    private DecisionResult<Boolean> setLogLimits(ClusterState state) throws RejectedException {
+        LogLimits given = update.getLogLimits();
+        RequestChecks.require(Durations.isValid(given.getMaxAge()) && !Durations.isNegative(given.getMaxAge())
+                && given.getMaxAge().getSeconds() <= SavedLogLimits.MAX_AGE.toSeconds(),
+                "log retention: must be from 0 to " + SavedLogLimits.MAX_AGE.toHours() + "h");
+        RequestChecks.require(given.getMaxBytes() >= 0, "log size: must not be negative");
+        Cluster cluster = EncryptionKeys.requireCluster(state);
+        LogLimits.Builder limits = cluster.getLogLimits().toBuilder();
+        if (given.hasMaxAge()) {
+            limits.setMaxAge(given.getMaxAge());
+        }
+        if (given.hasMaxBytes()) {
+            limits.setMaxBytes(given.getMaxBytes());
+        }
+        return store(cluster, cluster.toBuilder().setLogLimits(limits).build());
+    }
+
+    private static DecisionResult<Boolean> store(Cluster cluster, Cluster changed) {
         return changed.equals(cluster)
                 ? DecisionResult.unchanged(false)
                 : new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(changed).build()), Optional.empty(),

@@ -22,6 +22,7 @@ export async function whenVisible() {
  * @property {() => v1.Request<M>} request builds the request for the data not yet received
  * @property {(message: v1.Response<M>) => unknown} onMessage returns `'failover'` to switch to another manager
  * @property {(error: CallError) => void} onError
+ * @property {() => void} [onEnd] called when the stream has completed
  * @property {number} [idleTimeout] milliseconds without a message before failing over
  */
 
@@ -56,6 +57,7 @@ export function subscribe(method, subscriber) {
         failover = subscriber.onMessage(message) === 'failover';
         if (failover) return false;
       }
+      subscriber.onEnd?.();
       return true;
     } catch (cause) {
       if (!connection.signal.aborted) {

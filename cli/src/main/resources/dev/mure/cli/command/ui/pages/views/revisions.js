@@ -1,4 +1,4 @@
-// The service page's sidebar: revisions with their changes, and the configuration.
+// The service page's sidebar: recent restarts, revisions with their changes, and the configuration.
 /** @import * as v1 from 'mure/v1' */
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
@@ -17,28 +17,62 @@ import {
 } from '../format.js';
 import { html, useContext } from '../preact.js';
 
-/** @param {{service: v1.ServiceViewJson, summary: v1.ServiceSummaryJson}} props */
-export function Revisions({ service, summary }) {
+/** @typedef {(task: {id: string, name: string}) => void} ShowTaskLog */
+
+/** @param {{views: v1.RevisionViewJson[], summary: v1.ServiceSummaryJson, onShowLog: ShowTaskLog}} props */
+function RecentRestarts({ views, summary, onShowLog }) {
+  const tasks = views.flatMap((view) => view.failedTasks ?? []).map((failed) => failed.task ?? {});
+  tasks.sort((one, other) => Number(other.status?.version) - Number(one.status?.version));
+  if (!tasks.length) return null;
+  return html`
+    <${Section} title="Recent restarts" note="newest first">
+      <ol class="sheet revisions">
+        ${tasks.map(({ id = '', slot, revision, status }) => {
+          const name = summary.global ? `${summary.name}` : `${summary.name}.${slot}`;
+          return html`
+            <li key=${id}>
+              <p><b>${name}</b> <span class="muted">revision ${revision}</span> <small>${formatAge(status?.at, wallNow())}</small></p>
+              <div>
+                <code class="muted">${status?.error}</code>
+                <button class="quiet" aria-label="Output before this restart of ${name}" onClick=${() => onShowLog({ id, name })}>Logs</button>
+              </div>
+            </li>`;
+        })}
+      </ol>
+    <//>`;
+}
+
+/**
+ * @param {object} props
+ * @param {v1.ServiceViewJson} props.service
+ * @param {v1.ServiceSummaryJson} props.summary
+ * @param {(revision: string) => void} props.onShowLog
+ * @param {ShowTaskLog} props.onShowTaskLog
+ */
+export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
   const { isAdmin, outage, openDialog } = useContext(AppContext);
   const { data } = useQuery(
     (signal) => call('ListRevisions', { service: service.id, ...STALE }, signal),
     [service.revision, service.rollbackTarget, service.rollout?.state, JSON.stringify(summary.cells)],
   );
   return html`
+    ${!service.spec?.job && html`<${RecentRestarts} views=${data?.revisions ?? []} summary=${summary} onShowLog=${onShowTaskLog} />`}
     <${Section} title="Revisions" note="newest first">
       <ol class="sheet revisions">
         ${data?.revisions?.map((view) => {
-          const { revision = {}, current, runningTasks, changes, release } = view;
+          const { revision = {}, current, runningTasks, changes, release, failures } = view;
+          const counts = [runningTasks && pluralize(runningTasks, 'task'), failures && pluralize(Number(failures.count), 'failure')];
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
           return html`
             <li key=${revision.number}>
               <p>
                 <b>${revision.number}</b> <span class="muted">${revisionMarks(view, summary.group === 'GROUP_BROKEN')}</span>
-                <small>${joinNonEmpty([runningTasks && pluralize(runningTasks, 'task'), formatAge(revision.meta?.createdAt, wallNow())], ' · ')}</small>
+                <small>${joinNonEmpty([...counts, formatAge(revision.meta?.createdAt, wallNow())], ' · ')}</small>
               </p>
               <${Release} release=${release} />
               <div>
                 ${changes ? html`<${Changes} changes=${changes} />` : html`<code class="muted">${revision.task?.container?.image}</code>`}
+                <button class="quiet" aria-label="Logs of revision ${revision.number}" onClick=${() => onShowLog(revision.number ?? '')}>Logs</button>
                 ${
                   isAdmin &&
                   !current &&

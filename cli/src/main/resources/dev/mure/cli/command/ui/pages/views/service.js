@@ -64,7 +64,9 @@ function ServiceActions({ snapshot: { summary, service } }) {
 function ServiceDetails({ snapshot }) {
   const { service, summary, rollout, course, tasks } = snapshot;
   const id = summary.id ?? '';
-  const [selectedTask, setSelectedTask] = useState(/** @type {{id: string, name: string} | undefined} */ (undefined));
+  const [shownLog, setShownLog] = useState(/** @type {{task?: {id: string, name: string}, revision?: string}} */ ({}));
+  /** @param {{id: string, name: string}} task */
+  const showTaskLog = (task) => setShownLog({ task });
   const usage = useUsage({ service: id }, tasks.length);
   const explainResponse = useQuery(
     (signal) => (summary.moreExplanations ? call('Explain', { subjects: [id] }, signal) : undefined),
@@ -88,12 +90,14 @@ function ServiceDetails({ snapshot }) {
         }
         ${service.scheduleStatus && html`<${Runs} schedule=${service.spec?.schedule} status=${service.scheduleStatus} />`}
         ${domains?.some((domain) => domain.target) && html`<${Traffic} id=${id} currentRevision=${summary.revision} verdict=${finalVerdict} />`}
-        <${Logs} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${selectedTask} onShowAll=${() => setSelectedTask(undefined)} />
-        <${Tasks} id=${id} tasks=${tasks} usage=${usage} onShowLog=${setSelectedTask} />
+        <${Logs} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${shownLog.task}
+          selectedRevision=${shownLog.revision} onShowAll=${() => setShownLog({})} />
+        <${Tasks} id=${id} tasks=${tasks} usage=${usage} onShowLog=${showTaskLog} />
       </div>
       <div>
         ${domains && html`<${Domains} id=${id} domains=${domains} />`}
-        <${Revisions} service=${service} summary=${summary} />
+        <${Revisions} service=${service} summary=${summary} onShowTaskLog=${showTaskLog}
+          onShowLog=${(/** @type {string} */ revision) => setShownLog({ revision })} />
         <${Settings} spec=${service.spec} summary=${summary} />
       </div>
     </div>`;

@@ -1,0 +1,197 @@
+package dev.mure.agent.logs;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.mure.agent.runtime.TaskAccess.LogSink;
+import dev.mure.features.ProtoTime;
+import dev.mure.node.DurableFiles;
+import dev.mure.v1.LogLine;
+import dev.mure.v1.LogLines;
+import dev.mure.v1.LogPart;
+import dev.mure.v1.LogPosition;
+import dev.mure.v1.SavedLog;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipException;
+
+/** The file of one saved log. docs/developers/formats.md describes both formats. */
+record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
+
+    private static final String SUFFIX = ".gz";
+    private static final int BUFFER_BYTES = 64 << 10;
+    /** Small, because a reader sends a block at a time. */
+    private static final int BLOCK_BYTES = 16 << 10;
+
+    /** Reads a file's header; empty if it is not a saved log. */
+    static Optional<SavedLogFile> open(Path path) {
+        String[] parts = path.getFileName().toString().split("\\.", -1);
+        if (parts.length < 2) {
+            return Optional.empty();
+        }
+        try (InputStream in = Files.newInputStream(path)) {
+            SavedLog header = path.toString().endsWith(SUFFIX)
+                    ? SavedLog.parseDelimitedFrom(new GZIPInputStream(in))
+                    : headerOfFormat1(parts[0], parts[1], CodedInputStream.newInstance(in));
+            BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+            return Optional.ofNullable(header).map(
+                    _ -> new SavedLogFile(path, header, attributes.size(), attributes.lastModifiedTime().toInstant()));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static SavedLog headerOfFormat1(String serviceId, String taskId, CodedInputStream in) throws IOException {
+        SavedLog.Builder header = SavedLog.newBuilder().setServiceId(serviceId).setTaskId(taskId);
+        if (in.readTag() != 0) {
+            header.setFirstLineAt(LogLine.parseFrom(in.readBytes()).getAt());
+        }
+        return header.build();
+    }
+
+    boolean isCompressed() {
+        return path.toString().endsWith(SUFFIX);
+    }
+
+    /** Reads the lines after the part's position. Skips blocks without its text, but leaves all else to the caller. */
+    void read(LogPart part, LogSink sink) throws IOException, InterruptedException {
+        Reader reader = new Reader(part, sink);
+        if (!isCompressed()) {
+            reader.accept(Files.readAllBytes(path));
+        } else {
+            try (InputStream in = new GZIPInputStream(Files.newInputStream(path), BUFFER_BYTES)) {
+                CodedInputStream blocks = CodedInputStream.newInstance(in, BUFFER_BYTES);
+                blocks.skipRawBytes(blocks.readRawVarint32());
+                while (!blocks.isAtEnd()) {
+                    reader.accept(blocks.readByteArray());
+                    blocks.resetSizeCounter();
+                }
+            } catch (EOFException | ZipException | InvalidProtocolBufferException e) {
+                throw new IOException("its saved log is damaged: lines may be missing", e);
+            }
+        }
+        sink.accept(LogLines.newBuilder().setCaughtUp(reader.position).build());
+    }
+
+    private static final class Reader {
+
+        private final LogSink sink;
+        /** The bytes to find, one per character, because the JDK searches strings much faster than arrays. */
+        private final String text;
+        private LogPosition position;
+        private boolean started;
+
+        Reader(LogPart part, LogSink sink) {
+            this.sink = sink;
+            text = part.getRange().getGrepBytes().toString(StandardCharsets.ISO_8859_1);
+            position = part.getAfter();
+            started = !part.hasAfter();
+        }
+
+        void accept(byte[] block) throws IOException, InterruptedException {
+            LogLines.Builder batch = LogLines.newBuilder();
+            if (new String(block, StandardCharsets.ISO_8859_1).contains(text)) {
+                for (LogLine line : LogLines.parseFrom(block).getLinesList()) {
+                    started = started || isAfterPosition(line);
+                    if (started) {
+                        batch.addLines(line);
+                    }
+                }
+            }
+            if (batch.getLinesCount() > 0) {
+                LogLine last = batch.getLines(batch.getLinesCount() - 1);
+                position = LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build();
+            }
+            sink.accept(batch.build());
+        }
+
+        private boolean isAfterPosition(LogLine line) {
+            int order = ProtoTime.toInstant(line.getAt()).compareTo(ProtoTime.toInstant(position.getAt()));
+            return order > 0 || (order == 0 && line.getNumber() > position.getNumber());
+        }
+    }
+
+    /** Writes a log to a temporary file. Synchronized, because a read that has timed out may still deliver lines. */
+    static final class Writer implements LogSink, AutoCloseable {
+
+        private final Path temporary;
+        private final OutputStream out;
+        private final LogLines.Builder block = LogLines.newBuilder();
+        private final LogExtent extent = new LogExtent();
+        private SavedLog header;
+        private int blockBytes;
+        private boolean closed;
+
+        Writer(Path temporary, SavedLog header) throws IOException {
+            this.temporary = temporary;
+            this.header = header;
+            out = new GZIPOutputStream(Files.newOutputStream(temporary), BUFFER_BYTES) {
+                {
+                    def.setLevel(Deflater.BEST_SPEED);
+                }
+            };
+        }
+
+        @Override
+        public synchronized void accept(LogLines lines) throws IOException {
+            if (closed) {
+                throw new IOException("the file is closed");
+            }
+            for (LogLine line : lines.getLinesList()) {
+                if (extent.isEmpty()) {
+                    header = header.toBuilder().setFirstLineAt(line.getAt()).build();
+                    header.writeDelimitedTo(out);
+                }
+                extent.add(line);
+                block.addLines(line);
+                blockBytes += line.getSerializedSize();
+                if (blockBytes >= BLOCK_BYTES) {
+                    writeBlock();
+                }
+            }
+        }
+
+        private void writeBlock() throws IOException {
+            block.build().writeDelimitedTo(out);
+            block.clear();
+            blockBytes = 0;
+        }
+
+        synchronized LogExtent extent() {
+            return extent;
+        }
+
+        /** Gives the file its name. Syncs it, because the container may be removed next. */
+        synchronized SavedLogFile publish(Instant now) throws IOException {
+            if (extent.isEmpty()) {
+                header.writeDelimitedTo(out);
+            }
+            writeBlock();
+            close();
+            Files.setLastModifiedTime(temporary, FileTime.from(now));
+            DurableFiles.sync(temporary);
+            Path path = temporary.resolveSibling(header.getServiceId() + '.' + header.getTaskId() + SUFFIX);
+            DurableFiles.publish(temporary, path);
+            return new SavedLogFile(path, header, Files.size(path), now);
+        }
+
+        @Override
+        public synchronized void close() throws IOException {
+            if (!closed) {
+                closed = true;
+                out.close();
+            }
+        }
+    }
+}

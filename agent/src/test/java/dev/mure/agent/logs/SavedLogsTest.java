@@ -1,0 +1,222 @@
+package dev.mure.agent.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.features.ProtoTime;
+import dev.mure.features.SavedLogLimits;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.ListSavedLogs;
+import dev.mure.v1.LogGap;
+import dev.mure.v1.LogLimits;
+import dev.mure.v1.LogLine;
+import dev.mure.v1.LogLines;
+import dev.mure.v1.LogPart;
+import dev.mure.v1.LogPosition;
+import dev.mure.v1.LogRange;
+import dev.mure.v1.SavedLog;
+import dev.mure.v1.SavedLogsListed;
+import dev.mure.v1.TaskCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the limits and the searching of saved logs. */
+class SavedLogsTest implements TaskAccess {
+
+    @TempDir
+    Path state;
+
+    private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private List<String> output = List.of("a", "b", "c");
+    private boolean damaged;
+    private SavedLogs logs;
+
+    /** Line {@code i} is written at second {@code i + 1}. */
+    @Override
+    public void readLog(ContainerRef container, LogPart part, LogSink sink) throws IOException, InterruptedException {
+        for (int i = 0; i < output.size(); i++) {
+            sink.accept(LogLines.newBuilder().addLines(LogLine.newBuilder().setAt(second(i + 1)).setNumber(1)
+                    .setText(ByteString.copyFromUtf8(output.get(i)))).build());
+        }
+        if (damaged) {
+            throw new IOException("damaged");
+        }
+    }
+
+    @Override
+    public RunningCommand exec(ContainerRef container, TaskCommand command) {
+        throw new UnsupportedOperationException();
+    }
+
+    private static Timestamp second(int second) {
+        return Timestamp.newBuilder().setSeconds(second).build();
+    }
+
+    @BeforeEach
+    void open() {
+        logs = SavedLogs.open(state, this, () -> now);
+    }
+
+    @AfterEach
+    void close() {
+        logs.close();
+    }
+
+    private void save(String service, String task) throws InterruptedException {
+        now = now.plusSeconds(1);
+        logs.save(Assignment.newBuilder().setServiceId(service).setTaskId(task).setRevision(7).build(),
+                new ContainerRef(task, "container"));
+    }
+
+    private List<String> read(LogPart.Builder part) throws Exception {
+        List<String> lines = new ArrayList<>();
+        logs.read("t", part.build(),
+                batch -> batch.getLinesList().forEach(line -> lines.add(line.getText().toStringUtf8())));
+        return lines;
+    }
+
+    private static LogPart.Builder range(LogRange.Builder range) {
+        return LogPart.newBuilder().setRange(range);
+    }
+
+    @Test
+    void servesRangesAndResumesAfterARestart() throws Exception {
+        save("web", "t");
+        close();
+        open();
+        assertThat(read(LogPart.newBuilder())).containsExactly("a", "b", "c");
+        assertThat(read(range(LogRange.newBuilder().setTail(1)))).containsExactly("c");
+        assertThat(read(range(LogRange.newBuilder().setTail(0)))).isEmpty();
+        assertThat(read(range(LogRange.newBuilder().setSince(second(2))))).containsExactly("b", "c");
+        assertThat(read(range(LogRange.newBuilder().setTail(0))
+                .setAfter(LogPosition.newBuilder().setAt(second(1)).setNumber(1)))).containsExactly("b", "c");
+        assertThat(read(LogPart.newBuilder().setAfter(LogPosition.newBuilder().setAt(second(3))))).containsExactly("c");
+    }
+
+    @Test
+    void aSearchFindsALiteralTextInAPeriodAndTailCountsTheMatches() throws Exception {
+        output = List.of("a.ü", "x".repeat(100_000), "axü", "ü a.ü", "a.ü!", "end");
+        save("web", "t");
+
+        assertThat(read(range(LogRange.newBuilder().setGrep("a.ü")))).containsExactly("a.ü", "ü a.ü", "a.ü!");
+        assertThat(read(range(LogRange.newBuilder().setGrep("a.ü").setUntil(second(4)).setTail(1))))
+                .containsExactly("ü a.ü");
+        assertThat(read(range(LogRange.newBuilder().setGrep("a.ü").setTail(1))
+                .setAfter(LogPosition.newBuilder().setAt(second(1)).setNumber(1)))).containsExactly("ü a.ü", "a.ü!");
+    }
+
+    private SavedLogsListed list(UnaryOperator<ListSavedLogs.Builder> query) {
+        return logs.list(query.apply(ListSavedLogs.newBuilder().addServiceIds("web")).build());
+    }
+
+    @Test
+    void listsOnlyTheLogsOfTheServiceRevisionAndPeriod() throws Exception {
+        save("web", "t");
+        save("db", "other");
+
+        assertThat(list(query -> query.setRevision(7)).getLogsList()).extracting(SavedLog::getTaskId)
+                .containsExactly("t");
+        assertThat(list(query -> query.setRevision(8)).getLogsList()).isEmpty();
+        assertThat(list(query -> query.setRange(LogRange.newBuilder().setUntil(second(0)))).getLogsList()).isEmpty();
+        assertThat(list(query -> query.setRange(LogRange.newBuilder().setSince(ProtoTime.toTimestamp(now))))
+                .getLogsList()).isEmpty();
+    }
+
+    @Test
+    void anExpiredLogLeavesAGapButOnlyOnceTheLimitsAreKnown() throws Exception {
+        save("web", "old");
+        Timestamp savedAt = ProtoTime.toTimestamp(now);
+        now = now.plus(Duration.ofDays(8));
+        save("web", "t");
+        assertThat(logs.has("old")).isTrue();
+
+        logs.setLimits(LogLimits.getDefaultInstance());
+        save("web", "next");
+        close();
+        open();
+
+        assertThat(list(query -> query).getLogsList()).extracting(SavedLog::getTaskId).containsOnly("t", "next");
+        assertThat(list(query -> query).getGapsList()).extracting(LogGap::getBefore).containsExactly(savedAt);
+        assertThat(list(query -> query.setRange(LogRange.newBuilder().setSince(savedAt))).getGapsList()).isEmpty();
+    }
+
+    @Test
+    void turningItOffOrRemovingAServiceDeletesTheLogs() throws Exception {
+        save("web", "t");
+        save("db", "other");
+
+        logs.deleteServices(List.of("db"));
+        await().until(logs::serviceIds, Set.of("web")::equals);
+        logs.setLimits(LogLimits.newBuilder().setMaxBytes(0).build());
+        save("web", "next");
+
+        assertThat(state.resolve("task-logs").toFile().list()).containsExactly("web-gap");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1024, 100000, ''", "50, 100000, 'noisy1 noisy2'", "1024, 5100, 'noisy1 noisy2'",
+        "1024, 0, 'noisy1 noisy2 noisy3 noisy4 noisy5 noisy6 quiet0'"})
+    void theNoisiestServiceGivesWayFirst(long limitMegabytes, long freeMegabytes, String evicted) {
+        List<SavedLogFile> files = new ArrayList<>();
+        for (int i = 0; i <= 6; i++) {
+            SavedLog header = SavedLog.newBuilder().setServiceId(i == 0 ? "quiet" : "noisy").build();
+            files.add(new SavedLogFile(Path.of(header.getServiceId() + i), header, (i == 0 ? 1L : 10L) << 20,
+                    now.plusSeconds(i)));
+        }
+
+        assertThat(LogEviction
+                .select(files, new SavedLogLimits(Duration.ofDays(7), limitMegabytes << 20), 1L << 40,
+                        freeMegabytes << 20, now)
+                .stream().map(file -> file.path().toString()).collect(Collectors.joining(" "))).isEqualTo(evicted);
+    }
+
+    @Test
+    void aTruncatedFileIsReportedAsDamaged() throws Exception {
+        output = IntStream.range(0, 5_000).mapToObj(Integer::toString).toList();
+        save("web", "t");
+        Path file = state.resolve("task-logs/web.t.gz");
+        Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) / 2));
+
+        assertThatThrownBy(() -> read(LogPart.newBuilder())).hasMessageContaining("is damaged");
+    }
+
+    @Test
+    void retainsTheReadablePartOfADamagedLogAndNothingOfAnUnreadableOne() throws Exception {
+        damaged = true;
+        save("web", "t");
+        assertThat(read(LogPart.newBuilder())).hasSize(3);
+        output = List.of();
+        save("web", "unreadable");
+        assertThat(logs.has("unreadable")).isFalse();
+    }
+
+    @Test
+    void leavesNothingBehind() throws Exception {
+        assertThat(state).isEmptyDirectory();
+        save("web", "t");
+        logs.deleteAll();
+        assertThat(state).isEmptyDirectory();
+    }
+}

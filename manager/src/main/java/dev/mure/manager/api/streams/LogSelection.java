@@ -1,0 +1,85 @@
+package dev.mure.manager.api.streams;
+
+import dev.mure.manager.planning.KeptLogs;
+import dev.mure.manager.state.events.TaskFailures;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.FailedTask;
+import dev.mure.v1.LogRange;
+import dev.mure.v1.ReadLogsRequest;
+import dev.mure.v1.RolledBackService;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The tasks whose logs a client has requested.
+ *
+ * @param serviceIds resolves the ids of their services
+ * @param taskId a single task; if empty, all tasks of the services
+ */
+public record LogSelection(ReadLogsRequest request, Function<ClusterState, List<String>> serviceIds,
+        Optional<String> taskId) {
+
+    /** True if the request also reads the saved logs of tasks that have left the task history. */
+    public static boolean isSearch(ReadLogsRequest request) {
+        LogRange range = request.getRange();
+        return (range.hasSince() && request.getWithRetainedFailures()) || range.hasUntil()
+                || !range.getGrep().isEmpty() || request.getRevision() != 0;
+    }
+
+    boolean isSearch() {
+        return isSearch(request);
+    }
+
+    /** Returns the selected tasks that the state knows, by id. */
+    Map<String, Task> tasks(ClusterState state) {
+        Map<String, Task> tasks = new LinkedHashMap<>();
+        taskId.flatMap(state::task).ifPresent(task -> tasks.put(task.getId(), task));
+        for (String serviceId : serviceIds.apply(state)) {
+            if (taskId.isEmpty()) {
+                state.tasksOfService(serviceId).forEach(task -> tasks.put(task.getId(), task));
+            }
+            // A search of a service finds them on the nodes.
+            if (request.getWithRetainedFailures() && (taskId.isPresent() || !isSearch())) {
+                TaskFailures.retained(state, serviceId, state.clockMillis()).stream()
+                        .map(FailedTask::getTask)
+                        .filter(task -> taskId.isEmpty() || taskId.get().equals(task.getId()))
+                        .forEach(task -> tasks.put(task.getId(), task));
+            }
+        }
+        tasks.values().removeIf(task -> request.getRevision() != 0 && task.getRevision() != request.getRevision());
+        return tasks;
+    }
+
+    /** True if more tasks may still start to write logs. */
+    boolean mayGrow(ClusterState state) {
+        return taskId.isPresent()
+                ? state.task(taskId.get())
+                        .filter(task -> !hasLog(task) && !TaskStates.isTerminal(task.getStatus().getState()))
+                        .isPresent()
+                : serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream())
+                        .anyMatch(service -> !service.getRemoved());
+    }
+
+    /** True if the task's process was started. */
+    static boolean hasLog(Task task) {
+        TaskState observed = task.getStatus().getState();
+        return !task.getNodeId().isEmpty() && task.getStatus().hasContainer()
+                && observed.getNumber() >= TaskState.TASK_STATE_STARTING_VALUE
+                && observed != TaskState.TASK_STATE_REJECTED;
+    }
+
+    /** Returns the name of a service, which a rollback may have removed; empty if it is unknown. */
+    static String serviceName(ClusterState state, String serviceId) {
+        return state.service(serviceId).map(Service::getName)
+                .or(() -> KeptLogs.rolledBack(state).stream().filter(service -> service.getId().equals(serviceId))
+                        .map(RolledBackService::getName).findAny())
+                .orElse("");
+    }
+}

@@ -33,6 +33,7 @@ public final class BenchMain {
                 Map.entry("fleet", new FleetBenchmark()),
                 Map.entry("rest", new IdleBenchmark()),
                 Map.entry("followers", new LogFollowersBenchmark()),
+                Map.entry("log-search", new LogSearchBenchmark()),
                 Map.entry("image-push", new ImagePushBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
                 Map.entry("https", new HttpsBenchmark()),

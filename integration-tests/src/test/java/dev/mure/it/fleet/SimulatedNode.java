@@ -109,7 +109,7 @@ final class SimulatedNode implements AutoCloseable {
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
                             _ -> RequestsCounted.getDefaultInstance()),
                     images, pushedImages, volumes, new RouteAssembler(),
-                    dialer, settings, random, _ -> {}, () -> "", Optional::empty).run();
+                    dialer, settings, random, _ -> {}, () -> "", Optional::empty, Optional.empty()).run();
         }
     }
 

@@ -111,10 +111,24 @@ prepare_guide() {
         imports+=($!)
     done
     wait "${imports[@]}"
-    on $laptop 'dpkg -i mure_*.deb'
+    on $laptop 'dpkg -i mure_*.deb; ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519'
+    for node in 1 2 3 4; do
+        install -D -m 600 "$work/root$laptop/root/.ssh/id_ed25519.pub" "$work/root$node/root/.ssh/authorized_keys"
+        on $node 'systemctl start ssh'
+        on $laptop "ssh-keyscan 10.77.0.$node >>~/.ssh/known_hosts"
+    done
     resolve_domain 1
     start_servers
     release laptop "$(orders_page first)"
+}
+
+# Root may always open the socket. Another user needs the group, and the advice must work as printed.
+log_in_as_a_user() {
+    local advice
+    on 1 'useradd -m -p "*" ann; cp -r ~/.ssh ~ann; chown -R ann ~ann'
+    advice=$(as_user laptop '! mure --host ssh://ann@10.77.0.1 node ls' | grep -o 'usermod -aG mure ann') || fail 'no advice to join the group'
+    on 1 "$advice"
+    as_user laptop 'mure --host ssh://ann@10.77.0.1 node ls'
 }
 
 guide() {
@@ -126,8 +140,7 @@ guide() {
     type_block
     TOKEN=$(on 1 'mure swarm join-token -q manager')
     type_block
-    mv "$work/root1/root/admin.pem" "$work/root$laptop/home/laptop/"
-    type_block
+    log_in_as_a_user
 
     step 'the first deployment'
     as_user laptop 'mure swarm update --acme-directory https://acme.example.com:14000/dir --acme-roots /shared/cert.pem'

@@ -58,7 +58,7 @@ reconnect() { on "$1" 'ip link set host0 up'; }
 
 create_base() {
     local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io
-    packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic,ca-certificates,keepalived
+    packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic,ca-certificates,keepalived,openssh-server
     local units=$base/etc/systemd/system
     if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
         step 'a small Debian'
@@ -106,7 +106,7 @@ UNIT
 [Service]
 ExecStartPre=sh -c "findmnt --list --noheadings --types cgroup --output TARGET | xargs -r -n 1 mount -o remount,bind,rw"
 UNIT
-    rm -f "$units"/*.wants/{docker,containerd}.*
+    rm -f "$units"/*.wants/{docker,containerd,ssh}.*
 }
 
 boot() {

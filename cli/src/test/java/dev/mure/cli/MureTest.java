@@ -25,7 +25,7 @@ class MureTest extends TestWithManager {
         "--bogus service ls|unknown flag: --bogus; see 'mure --help'",
         "service ls --host x|unknown flag: --host (it goes before the command: mure --host VALUE COMMAND); see 'mure service ls --help'",
         "service ls extra|unexpected argument \"extra\"; see 'mure service ls --help'",
-        "--host foo service ls|invalid address \"foo\" in --host: expected unix://PATH or tcp://HOST:PORT; see 'mure service ls --help'",
+        "--host foo service ls|invalid address \"foo\" in --host: expected unix://PATH, ssh://USER@HOST or tcp://HOST:PORT; see 'mure service ls --help'",
         "--host|missing value for --host; see 'mure --help'",
         "service ls -q=maybe|invalid value for option '--quiet': 'maybe' is not a boolean; see 'mure service ls --help'",
         "--host unix:///other swarm init|'swarm init' applies to this machine, but --host, MURE_HOST or a context"

@@ -25,11 +25,22 @@ final class ConnectionAdvice {
                     ? "the manager accepts no connections: check this machine's load, then retry"
                     : forSocket(socket, local);
             case Endpoint.Tcp _ -> "check that the tunnel to the manager is open";
+            case Endpoint.Ssh _ -> "check the connection to that machine";
             case Endpoint.Tls remote -> timedOut
                     ? "check that its machine is up and not overloaded, and that firewalls allow TCP port "
                             + remote.port()
                     : "check the address, and that the manager there is running with --http-port";
         };
+    }
+
+    /** Returns why one of the tunnels failed, which includes its own advice. */
+    static Optional<String> findSshProblem(List<Endpoint> endpoints) {
+        for (Endpoint endpoint : endpoints) {
+            if (endpoint instanceof Endpoint.Ssh(SshTunnel tunnel) && !tunnel.problem().isEmpty()) {
+                return Optional.of("none responds; at " + tunnel + ", " + tunnel.problem());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Suggests a new cluster only if there is no sign of an existing one. */

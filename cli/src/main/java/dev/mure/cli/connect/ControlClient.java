@@ -51,7 +51,13 @@ public final class ControlClient {
         this.timer = new Retries.Timer() {
             @Override
             public long nanoTime() {
-                return time.nanoTime();
+                long now = time.nanoTime();
+                for (Endpoint endpoint : endpoints) {
+                    if (endpoint instanceof Endpoint.Ssh(SshTunnel tunnel)) {
+                        now -= tunnel.firstLoginNanos(); // A login does not use up the budget of a call.
+                    }
+                }
+                return now;
             }
 
             @Override
@@ -142,7 +148,10 @@ public final class ControlClient {
 
     /** Describes a connection failure. With several managers, the last failure would be an arbitrary one. */
     String describe(IOException failure) {
-        return managers.size() == 1 ? String.valueOf(failure.getMessage()) : "none responds";
+        if (managers.size() == 1) {
+            return String.valueOf(failure.getMessage());
+        }
+        return ConnectionAdvice.findSshProblem(managers.all()).orElse("none responds");
     }
 
     @SuppressWarnings("unchecked") // A message's parser returns that message's type.
@@ -221,7 +230,7 @@ public final class ControlClient {
             return lostContact(reason);
         }
         if (lastError == null) {
-            return unreachable(connected
+            return unreachable(connected || ConnectionAdvice.findSshProblem(managers.all()).isPresent()
                     ? reason
                     : reason + "; "
                             + ConnectionAdvice.forUnreachable(managers.all(), lastFailure, UnresponsiveManager.LOCAL));

@@ -8,6 +8,7 @@ import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.client.transport.RpcException;
+import dev.mure.client.transport.UnreachableException;
 import dev.mure.features.MethodRules;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,7 +61,8 @@ public final class ControlStreams {
                 return;
             } catch (IOException e) {
                 if (!retries.shouldRetry(FailureKind.of(e))) {
-                    throw client.unreachable(String.valueOf(e.getMessage()));
+                    throw client.unreachable(
+                            e instanceof UnreachableException ? client.describe(e) : String.valueOf(e.getMessage()));
                 }
             }
         }

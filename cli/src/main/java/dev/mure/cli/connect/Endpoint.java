@@ -2,6 +2,7 @@ package dev.mure.cli.connect;
 
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.client.transport.HttpTarget;
+import dev.mure.client.transport.UnreachableException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -69,8 +70,27 @@ public sealed interface Endpoint extends HttpTarget {
         }
     }
 
+    /** A manager's socket on another machine, reached through the system's {@code ssh}. */
+    record Ssh(SshTunnel tunnel) implements Endpoint {
+        @Override
+        public void prepare() throws UnreachableException {
+            tunnel.open();
+        }
+
+        @Override
+        public SocketAddress address() {
+            return UnixDomainSocketAddress.of(tunnel.localSocket());
+        }
+
+        @Override
+        public String toString() {
+            return tunnel.toString();
+        }
+    }
+
     /**
-     * Parses {@code unix://PATH}, {@code tcp://HOST:PORT} or {@code http://HOST:PORT}.
+     * Parses {@code unix://PATH}, {@code ssh://[USER@]HOST[:PORT][/SOCKET]}, {@code tcp://HOST:PORT} or
+     * {@code http://HOST:PORT}.
      *
      * @param source the origin of the text, for error messages: {@code --host} or {@code MURE_HOST}
      * @param tls loads the TLS configuration, or throws an error that names what is missing
@@ -84,6 +104,8 @@ public sealed interface Endpoint extends HttpTarget {
             } catch (InvalidPathException e) {
                 throw invalid(text, source);
             }
+        } else if (text.startsWith("ssh://")) {
+            return new Ssh(new SshTunnel(SshAddress.parse(text, source)));
         } else if (text.startsWith("http://")) {
             Tcp tcp = tcp(text, text.substring("http://".length()), source);
             if (!isLoopback(tcp.host())) {
@@ -139,6 +161,7 @@ public sealed interface Endpoint extends HttpTarget {
 
     private static CliUsageException invalid(String text, String source) {
         return new CliUsageException(
-                "invalid address \"" + text + "\" in " + source + ": expected unix://PATH or tcp://HOST:PORT");
+                "invalid address \"" + text + "\" in " + source
+                        + ": expected unix://PATH, ssh://USER@HOST or tcp://HOST:PORT");
     }
 }

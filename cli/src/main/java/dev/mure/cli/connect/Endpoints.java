@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Endpoints {
     /** The socket directory of the system service, accessible to the members of a group. */
-    private static final Path SERVICE_DIRECTORY = Path.of("/run/mure");
+    static final Path SERVICE_DIRECTORY = Path.of("/run/mure");
 
     private Endpoints() {}
 

@@ -156,12 +156,35 @@ class EndpointsTest {
         "http://host:65536", "https://host:1", "http://a:b:1", "http://host:1/path"})
     void rejectsAnInvalidAddress(String text) {
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(text, "MURE_HOST"))
-                .withMessage("invalid address \"" + text + "\" in MURE_HOST: expected unix://PATH or tcp://HOST:PORT");
+                .withMessage("invalid address \"" + text
+                        + "\" in MURE_HOST: expected unix://PATH, ssh://USER@HOST or tcp://HOST:PORT");
     }
 
     @ParameterizedTest
     @CsvSource({"tcp://host:1,host:1", "http://[::1]:2,[::1]:2", "unix:///x,localhost", "tcp://host:80/,host:80"})
     void derivesTheHostHeader(String text, String header) {
         assertThat(parse(text, "--host").hostHeader()).isEqualTo(header);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ssh://n1                         | n1                  | /run/mure/mure.sock
+            ssh://ann@corp.example@n1:2222/  | -p 2222 ann@corp.example@n1 | /run/mure/mure.sock
+            ssh://root@[fd00::1]/srv/m.sock  | root@fd00::1        | /srv/m.sock
+            """)
+    void parsesAnSshAddress(String text, String arguments, String socket) {
+        SshAddress address = SshAddress.parse(text, "--host");
+
+        assertThat(String.join(" ", address.arguments())).isEqualTo(arguments);
+        assertThat(address.socket()).hasToString(socket);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"ssh://", "ssh://-oProxyCommand=x", "ssh://-l@n1", "ssh://ann@-v", "ssh://n1 -v", "ssh://$(id)",
+                "ssh://n1/a;b", "ssh://n1/a'b", "ssh://n1:65536", "ssh://ann:password@n1", "ssh://@n1"})
+    void rejectsAnSshAddressThatCouldBeAnOptionOrACommand(String text) {
+        assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(text, "--host"))
+                .withMessageEndingWith("expected ssh://[USER@]HOST[:PORT][/SOCKET]");
     }
 }

@@ -85,6 +85,7 @@ public final class HttpConnection implements Closeable {
      * @param timeout covers connecting and all later I/O, until {@link #setTimeout} replaces it; null for none
      */
     public static HttpConnection open(HttpTarget target, @Nullable Duration timeout) throws UnreachableException {
+        target.prepare();
         SocketAddress address = target.address();
         boolean unix = address instanceof UnixDomainSocketAddress;
         SocketChannel channel;

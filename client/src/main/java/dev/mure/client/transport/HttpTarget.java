@@ -15,6 +15,9 @@ public interface HttpTarget {
     /** Returns the address to connect to, resolving a host name if there is one. */
     SocketAddress address();
 
+    /** Makes the address usable before each connection, for example by opening a tunnel. No timeout covers this. */
+    default void prepare() throws UnreachableException {}
+
     /** Returns the value of the {@code Host} header. */
     default String hostHeader() {
         return "localhost";

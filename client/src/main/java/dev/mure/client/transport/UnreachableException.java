@@ -8,6 +8,10 @@ import java.util.Locale;
 /** No connection could be established, so nothing was sent. The message is a short reason for users. */
 public final class UnreachableException extends IOException {
 
+    public UnreachableException(String reason) {
+        super(reason);
+    }
+
     UnreachableException(Exception cause) {
         super(reason(cause), cause);
     }

@@ -32,7 +32,8 @@ final class ContextCreate implements Command {
     static FlagSpecs declareFlags(FlagSpecs specs) {
         return specs
                 .list("--host", "ADDRESS",
-                        "Manager: tcp://HOST:PORT (its --http-port) or unix://PATH. May be repeated.")
+                        "Manager: ssh://USER@HOST, tcp://HOST:PORT (its --http-port, with --cert) or unix://PATH."
+                                + " May be repeated.")
                 .value("--cert", "FILE", "Client certificate (PEM).")
                 .value("--key", "FILE", "Client private key (default: in the --cert file).")
                 .value("--ca", "FILE", "The cluster's CA (default: in the --cert file, after the certificate).")

@@ -1,0 +1,167 @@
+package dev.mure.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the CLI through the system's ssh and a real sshd on loopback. The guide's check covers builds and groups. */
+@Tag("ci")
+@Tag("clients")
+class SshIT {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Path SSHD = Path.of("/usr/sbin/sshd");
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.pooled();
+
+    private final ClusterHarness cluster = SHARED.get();
+    private final int port = FreePorts.next();
+    private final Path directory;
+    private final Process sshd;
+
+    SshIT(@TempDir Path directory) throws IOException {
+        this.directory = directory;
+        // An ordinary user's PATH lacks its directory.
+        Path program = Files.isExecutable(SSHD) ? SSHD : ThirdPartyTools.packaged("sshd");
+        for (String key : List.of("host", "user", "other")) {
+            SystemCommand.run(List.of("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file(key).toString()));
+        }
+        trustHostKey("host");
+        Files.writeString(file("config"), """
+                Host manager
+                  HostName 127.0.0.1
+                  Port %d
+                  IdentityFile %2$s/user
+                  IdentitiesOnly yes
+                  UserKnownHostsFile %2$s/known_hosts
+                  BatchMode yes
+                  RemoteCommand tmux attach
+                  RequestTTY force
+                """.formatted(port, directory));
+        // ssh finds its configuration by the user database, not by HOME.
+        Files.writeString(file("ssh"),
+                "#!/bin/sh\nexec " + ThirdPartyTools.packaged("ssh") + " -F " + file("config") + " \"$@\"\n");
+        Files.setPosixFilePermissions(file("ssh"), PosixFilePermissions.fromString("rwx------"));
+        if (System.getProperty("user.name").equals("root")) {
+            Files.createDirectories(Path.of("/run/sshd"));
+        }
+        sshd = new ProcessBuilder(program.toString(), "-De", "-f", "/dev/null", "-h", file("host").toString(),
+                "-oListenAddress=127.0.0.1:" + port, "-oAuthorizedKeysFile=" + file("user.pub"), "-oStrictModes=no",
+                "-oPidFile=none", "-oUsePAM=yes", "-oPasswordAuthentication=no", "-oKbdInteractiveAuthentication=no")
+                .redirectErrorStream(true).redirectOutput(file("log").toFile()).start();
+        await().atMost(TIMEOUT).until(() -> countInLog("Server listening") == 1);
+    }
+
+    @AfterEach
+    void stopServer() {
+        sshd.descendants().forEach(ProcessHandle::destroyForcibly);
+        sshd.destroyForcibly();
+    }
+
+    private Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    private void trustHostKey(String key) throws IOException {
+        Files.writeString(file("known_hosts"), "[127.0.0.1]:" + port + " " + Files.readString(file(key + ".pub")));
+    }
+
+    private long countInLog(String text) throws IOException {
+        return Files.readAllLines(file("log")).stream().filter(line -> line.startsWith(text)).count();
+    }
+
+    private MureCli cli(String hosts) {
+        return cluster.cli(hosts).with("PATH", directory + ":" + System.getenv("PATH"));
+    }
+
+    private static String address(ManagerNode manager) {
+        return "ssh://manager" + manager.socket();
+    }
+
+    @Test
+    void runsEachCommandWithOneLoginAndLeavesNothingBehind() throws Exception {
+        MureCli mure = cli(address(cluster.awaitLeader()));
+        TestImages.addTo(cluster);
+        int taskPort = FreePorts.next();
+        mure.run("service", "create", "--name", "shout", "--env", "PORT=" + taskPort, "--publish",
+                "mode=host,target=80,published=" + taskPort, "shouting:1").succeeded();
+        assertThat(mure.withInput("hello").run("exec", "-i", "shout", "cat").succeeded()).isEqualTo("hello");
+        mure.run("service", "logs", "shout").succeeded();
+
+        int localPort = FreePorts.next();
+        RunningCli forward = mure.start("forward", "shout", localPort + ":80");
+        for (String word : List.of("ONE", "TWO")) {
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
+                try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), localPort)) {
+                    socket.getOutputStream().write(word.toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8));
+                    socket.shutdownOutput();
+                    return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).equals(word);
+                }
+            });
+        }
+        forward.kill();
+
+        assertThat(countInLog("Accepted publickey")).isEqualTo(4);
+        await("every session has ended").atMost(TIMEOUT).until(() -> sshd.descendants().findAny().isEmpty());
+    }
+
+    @Test
+    void failsOverFromAClosedPortAndFromAHostWithoutAManager() {
+        String withoutManager = "ssh://manager" + file("none.sock");
+        String hosts = "ssh://manager:" + FreePorts.next() + "," + withoutManager + "," + address(cluster.follower());
+
+        cli(hosts).withInput("a").run("config", "create", "over-ssh", "-").succeeded();
+
+        CliResult write = cli(withoutManager).run("config", "rm", "over-ssh");
+        assertThat(write.err()).contains("no manager responds at " + file("none.sock")).hasLineCount(1);
+    }
+
+    @Test
+    void explainsAFailedLoginInOneLine() throws IOException {
+        String address = address(cluster.awaitLeader());
+        trustHostKey("other");
+        assertFails(address, "its host key has changed: run 'ssh manager'");
+        Files.delete(file("known_hosts"));
+        assertFails(address, "its host key is unknown: run 'ssh manager' once");
+
+        trustHostKey("host");
+        Files.copy(file("other.pub"), file("user.pub"), StandardCopyOption.REPLACE_EXISTING);
+        assertFails(address + "," + address, "the login was refused");
+        assertFails("ssh://manager:" + FreePorts.next(), "Connection refused");
+    }
+
+    private void assertFails(String hosts, String message) {
+        for (List<String> command : List.of(List.of("node", "ls"), List.of("events"))) {
+            CliResult result = cli(hosts).run(command.toArray(String[]::new));
+            assertThat(result.err()).startsWith("mure: cannot reach a manager at ssh://").contains(message)
+                    .hasLineCount(1);
+        }
+    }
+}

@@ -13,7 +13,6 @@ import dev.mure.lab.FreePorts;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,16 +22,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares {@code mure image push} with {@code docker push} to a local registry. After either, a job runs once on every
- * node, which makes each engine load or pull the image. Requires root.
+ * node, which makes each engine load or pull the image. Mure uses the manager's socket; with {@code --mbits}, both
+ * pushes cross a link of that speed. Requires root.
  */
 final class ImagePushBenchmark implements Benchmark {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
-    private static final int MEGABYTE = 1_000_000;
+    private static final long MEGABYTE = 1_000_000;
 
     /** The time of a push, and the time that the nodes then needed to run the image. */
     private record Delivery(Duration push, Duration start) {
@@ -62,19 +62,22 @@ final class ImagePushBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--megabytes", "--agents", "--rounds");
+        return List.of("--megabytes", "--agents", "--rounds", "--mbits");
     }
 
     @Override
     public JsonObject run(CommandLineOptions options) throws IOException {
         int megabytes = options.number("--megabytes", 500);
         int agents = options.number("--agents", 3);
+        int mbits = options.number("--mbits", 0);
         Series mure = new Series("mure");
         Series registry = new Series("registry");
         Measurements ratios = new Measurements();
+        Measurements pushRatios = new Measurements();
         for (int round = 0; round < options.number("--rounds", 3); round++) {
             // Each round starts with empty disks.
-            try (Setup setup = new Setup(agents)) {
+            try (SlowUplink link = mbits == 0 ? null : new SlowUplink(mbits);
+                    Setup setup = new Setup(agents, link)) {
                 setup.build("direct:1", megabytes);
                 setup.build(setup.registryImage(), megabytes);
                 // The order alternates, because the first delivery also warms up the engines and the agents.
@@ -89,6 +92,7 @@ final class ImagePushBenchmark implements Benchmark {
                 }
                 mure.add(direct);
                 registry.add(throughRegistry);
+                pushRatios.addRatio(direct.push(), throughRegistry.push());
                 ratios.addRatio(direct.total(), throughRegistry.total());
             }
         }
@@ -98,6 +102,7 @@ final class ImagePushBenchmark implements Benchmark {
         json.addProperty("agents", agents);
         mure.describe(json);
         registry.describe(json);
+        json.addProperty("push_ratio", Measurements.rounded(pushRatios.median()));
         json.addProperty("total_ratio", Measurements.rounded(ratios.median()));
         return json;
     }
@@ -105,32 +110,35 @@ final class ImagePushBenchmark implements Benchmark {
     /** A cluster with an engine for each agent, a registry, and a client with its own engine. */
     private static final class Setup implements AutoCloseable {
         private final Deque<Runnable> cleanups = new ArrayDeque<>();
-        private final SplittableRandom random = new SplittableRandom(1);
-        private final PrivateRegistry registry;
+        private final String registryName;
         private final MureCli client;
 
-        Setup(int agents) {
+        Setup(int agents, @Nullable SlowUplink link) throws IOException {
             try {
-                registry = PrivateRegistry.start();
+                PrivateRegistry registry = PrivateRegistry.start();
                 cleanups.push(registry::close);
-                client = startClusterAndClient(agents).with("DOCKER_CONFIG", registry.dockerConfigDirectory());
-            } catch (RuntimeException | AssertionError e) {
+                registryName = link == null ? registry.name() : "127.0.0.1:" + link.relayTo(registry.port());
+                Path config = Path.of(registry.dockerConfigDirectory(), "config.json");
+                Files.writeString(config, Files.readString(config).replace(registry.name(), registryName));
+                client = startClusterAndClient(agents, link).with("DOCKER_CONFIG", registry.dockerConfigDirectory());
+            } catch (IOException | RuntimeException | AssertionError e) {
                 close();
                 throw e;
             }
         }
 
-        private MureCli startClusterAndClient(int agents) {
-            String port = Integer.toString(FreePorts.next());
+        private MureCli startClusterAndClient(int agents, @Nullable SlowUplink link) throws IOException {
+            int port = FreePorts.next();
             ClusterShape shape = new ClusterShape(List.of("m1"), ClusterShape.of(1, agents).agents(),
-                    List.of("--http-port", port), Set.of());
+                    List.of("--http-port", Integer.toString(port)), Set.of());
             Map<String, Path> sockets = new LinkedHashMap<>();
             shape.agents().forEach(agent -> sockets.put(agent, startEngine().socket()));
             ClusterHarness cluster = ClusterHarness.start(shape, new AgentRuntime.Engines(sockets));
             cleanups.push(cluster::close);
             DockerEngine engine = startEngine();
             HostImages.createBusybox(engine.api());
-            return cluster.cli("tcp://127.0.0.1:" + port).with("MURE_CERT", cluster.certificate().toString())
+            MureCli cli = link == null ? cluster.cli() : cluster.cli("tcp://127.0.0.1:" + link.relayTo(port));
+            return cli.with("MURE_CERT", cluster.certificate().toString())
                     .with("DOCKER_HOST", "unix://" + engine.socket());
         }
 
@@ -141,22 +149,14 @@ final class ImagePushBenchmark implements Benchmark {
         }
 
         String registryImage() {
-            return registry.name() + "/app:1";
+            return registryName + "/app:1";
         }
 
-        /** Builds an image with new content that gzip compresses to about half, as it does programs. */
+        /** Builds an image of this machine's programs. Its name is part of the layer, so that no two share it. */
         void build(String image, int megabytes) throws IOException {
             try (TestDirectory context = TestDirectory.create()) {
-                try (OutputStream data = Files.newOutputStream(context.path().resolve("data"))) {
-                    byte[] block = new byte[MEGABYTE];
-                    for (int written = 0; written < megabytes; written++) {
-                        random.nextBytes(block);
-                        for (int offset = 0; offset < block.length; offset += 1000) {
-                            System.arraycopy(block, offset, block, offset + 500, 500);
-                        }
-                        data.write(block);
-                    }
-                }
+                time("(echo " + image + "; tar -c /usr/bin /usr/sbin /usr/lib 2>/dev/null) | head -c "
+                        + megabytes * MEGABYTE + " >" + context.path().resolve("data"));
                 Files.writeString(context.path().resolve("Dockerfile"),
                         "FROM bb:1\nCOPY data /data\nCMD [\"/bin/echo\"]\n");
                 time("docker build --tag " + image + " " + context.path());

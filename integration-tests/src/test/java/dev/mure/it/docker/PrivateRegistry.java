@@ -101,6 +101,10 @@ public final class PrivateRegistry implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
+    public int port() {
+        return port;
+    }
+
     /** Returns the {@code DOCKER_CONFIG} directory of the logged-in user. */
     public String dockerConfigDirectory() {
         return directory.path().resolve("user").toString();

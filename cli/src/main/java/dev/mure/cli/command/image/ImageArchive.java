@@ -114,11 +114,15 @@ final class ImageArchive implements Closeable {
                 return new LayerSize(size, size);
             }
         }
-        if (!startsWith(entry, GZIP_MAGIC)) {
+        if (!isGzip(layer)) {
             return new LayerSize(entry.getSize(), entry.getSize());
         }
         ByteBuffer trailer = readFourBytes(entry, entry.getSize() - Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         return new LayerSize(entry.getSize(), Math.max(entry.getSize(), Integer.toUnsignedLong(trailer.getInt())));
+    }
+
+    boolean isGzip(Layer layer) throws IOException {
+        return startsWith(entry(layer.path()), GZIP_MAGIC);
     }
 
     /** Compression is detected from the first bytes, as engines do, because the legacy layout has no media types. */

@@ -1,6 +1,5 @@
 package dev.mure.cli.command.image;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.DuplexStream;
 import dev.mure.cli.connect.Endpoint;
@@ -11,18 +10,14 @@ import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.client.transport.RpcException;
 import dev.mure.docker.text.ByteSize;
-import dev.mure.node.registry.ImageLimits;
 import dev.mure.v1.Blob;
-import dev.mure.v1.BlobChunk;
 import dev.mure.v1.UploadImageRequest;
 import dev.mure.v1.UploadImageResponse;
 import dev.mure.v1.UploadStart;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the blobs of an image that the nodes lack. An upload that breaks starts over at the next manager, and skips the
@@ -50,13 +45,15 @@ final class ImageUpload {
     /** Uploads the image, and returns the ids of the nodes that have stored it. */
     List<String> run() {
         Retries<Endpoint> retries = client.newRetries(ControlClient.DEFAULT_BUDGET);
-        UploadImageRequest start = UploadImageRequest.newBuilder().setStart(description).build();
         IOException reason = null;
         while (true) {
             int transfersBefore = transfers;
+            boolean compress = !(retries.manager() instanceof Endpoint.UnixSocket);
+            UploadImageRequest start = UploadImageRequest.newBuilder()
+                    .setStart(compress ? BlobSender.withGzipOverhead(image) : description).build();
             try (DuplexStream<UploadImageResponse> stream =
                     client.streams().openDuplex(start, UploadImageResponse.getDefaultInstance(), retries)) {
-                List<String> nodeIds = transfer(stream);
+                List<String> nodeIds = transfer(stream, compress);
                 retries.onSuccess();
                 return nodeIds;
             } catch (IOException e) {
@@ -76,13 +73,13 @@ final class ImageUpload {
         }
     }
 
-    private List<String> transfer(DuplexStream<UploadImageResponse> stream) throws IOException {
+    private List<String> transfer(DuplexStream<UploadImageResponse> stream, boolean compress) throws IOException {
         List<String> digests = next(stream).getMissing().getDigestsList();
         List<Blob> missing =
                 description.getBlobsList().stream().filter(blob -> digests.contains(blob.getDigest())).toList();
         transfers++;
         progress.step(describe(missing));
-        BlobSender sender = new BlobSender(stream, missing);
+        BlobSender sender = new BlobSender(stream, image, missing, compress, progress);
         Thread thread = Thread.ofPlatform().daemon().name("image-upload").start(sender);
         try {
             UploadImageResponse response = next(stream);
@@ -125,77 +122,4 @@ final class ImageUpload {
         }
     }
 
-    /** Sends blobs on its own thread, so that the manager's error or silence is noticed while a write blocks. */
-    private final class BlobSender implements Runnable {
-        private final DuplexStream<UploadImageResponse> stream;
-        private final List<Blob> blobs;
-        private final long totalBytes;
-        private long sentBytes;
-        private volatile @Nullable RuntimeException failure;
-
-        BlobSender(DuplexStream<UploadImageResponse> stream, List<Blob> blobs) {
-            this.stream = stream;
-            this.blobs = blobs;
-            this.totalBytes = image.transferSize(blobs);
-        }
-
-        @Override
-        public void run() {
-            try {
-                for (Blob blob : blobs) {
-                    if (!send(blob.getDigest())) {
-                        return;
-                    }
-                }
-            } catch (IOException e) {
-                fail(SavedImage.unreadable(description.getName(), e));
-            } catch (RuntimeException e) {
-                fail(e);
-            }
-        }
-
-        /**
-         * Returns false if the connection has failed; the reading thread then reports the reason.
-         *
-         * @throws IOException if the blob cannot be read
-         */
-        private boolean send(String digest) throws IOException {
-            // One buffer suffices, because each message is serialized before the next read.
-            byte[] buffer = new byte[ImageLimits.CHUNK_BYTES];
-            try (InputStream content = image.open(digest)) {
-                int count;
-                do {
-                    count = content.readNBytes(buffer, 0, buffer.length);
-                    if (!send(BlobChunk.newBuilder().setDigest(digest).setLast(count < buffer.length)
-                            .setData(UnsafeByteOperations.unsafeWrap(buffer, 0, count)).build())) {
-                        return false;
-                    }
-                } while (count == buffer.length);
-                return true;
-            }
-        }
-
-        private boolean send(BlobChunk chunk) {
-            try {
-                stream.send(UploadImageRequest.newBuilder().setBlob(chunk).build());
-            } catch (IOException e) {
-                return false;
-            }
-            sentBytes += chunk.getData().size();
-            progress.sent(sentBytes, totalBytes);
-            return true;
-        }
-
-        private void fail(RuntimeException e) {
-            failure = e;
-            stream.close();
-        }
-
-        void throwIfFailed() {
-            RuntimeException cause = failure;
-            if (cause != null) {
-                throw cause;
-            }
-        }
-    }
 }

@@ -11,9 +11,11 @@ import dev.mure.v1.UploadStart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 
 /** One platform of a local image, saved to a temporary file and ready to be uploaded. */
@@ -22,6 +24,7 @@ final class SavedImage implements AutoCloseable {
     private final ImageArchive.Image image;
     private final Map<String, ImageArchive.Layer> layers = new LinkedHashMap<>();
     private final Map<String, Long> transferSizes = new HashMap<>();
+    private final Set<String> plainLayers = new HashSet<>();
     private final UploadStart description;
 
     private SavedImage(String name, ImageArchive archive, ImageArchive.Image image) throws IOException {
@@ -34,6 +37,9 @@ final class SavedImage implements AutoCloseable {
             ImageArchive.LayerSize size = archive.size(layer);
             start.addBlobs(Blob.newBuilder().setDigest(layer.diffId()).setSizeBytes(size.uncompressed()));
             transferSizes.put(layer.diffId(), size.transferred());
+            if (!archive.isGzip(layer)) {
+                plainLayers.add(layer.diffId());
+            }
         }
         long size = start.getBlobsList().stream().mapToLong(Blob::getSizeBytes).sum();
         if (size > ImageLimits.MAX_IMAGE_BYTES) {
@@ -86,10 +92,15 @@ final class SavedImage implements AutoCloseable {
         return image.config();
     }
 
-    /** Returns the number of bytes that sending these blobs takes. */
+    /** Returns the number of bytes that {@link #open} yields for these blobs. */
     long transferSize(List<Blob> blobs) {
         return blobs.stream().mapToLong(blob -> transferSizes.getOrDefault(blob.getDigest(), blob.getSizeBytes()))
                 .sum();
+    }
+
+    /** True for a layer that {@link #open} returns uncompressed. */
+    boolean isPlainLayer(String digest) {
+        return plainLayers.contains(digest);
     }
 
     /** Opens one of the blobs of the {@link #description}. */

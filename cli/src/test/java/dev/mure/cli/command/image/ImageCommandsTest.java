@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +107,19 @@ class ImageCommandsTest extends TestWithManager {
         assertThat(commit.getContent().getDigest()).isEqualTo(digest(CONFIG));
         assertThat(commit.getNodeIdsList()).containsExactly("n1", "n2");
         assertThat(directory.resolve("tmp")).isEmptyDirectory();
+    }
+
+    @Test
+    void compressesLayersUnlessTheManagerIsLocal() throws IOException {
+        manager.close();
+        manager = StubHttpManager.onTcp().respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance())
+                .respond("PutImage", PutImageResponse.getDefaultInstance()).respond("UploadImage", accepting(APP));
+        stubNodes("x86_64");
+
+        assertThat(run("image", "push", "app").exitCode()).isEqualTo(ExitCode.OK);
+
+        assertThat(received.get(digest(APP)).size()).isLessThan(APP.length() / 100);
+        assertThat(new GZIPInputStream(received.get(digest(APP)).newInput())).hasContent(APP);
     }
 
     @Test

@@ -34,6 +34,22 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$PWD" && .ci/run ${{ matrix.part }}
 
+  # Only the client runs on macOS.
+  macos-client:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - run: brew install maven openjdk@25
+      - name: Build and run the client, with the JDK that the launcher finds
+        run: |
+          unset JAVA_HOME
+          ./mure --version
+          ls cli/target/mure/lib/cli-*.aot
+          echo 'services: {web: {image: nginx}}' | ./mure stack config -c - | grep nginx
+          ./mure context create nowhere --host ssh://127.0.0.1:1
+          ./mure --context nowhere service ls 2>&1 | grep 'Connection refused'
+
   # The packages include the build host's Java runtime and its AOT caches, so each architecture builds its own.
   package:
     if: startsWith(github.ref, 'refs/tags/v')

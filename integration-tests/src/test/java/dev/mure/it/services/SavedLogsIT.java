@@ -50,7 +50,8 @@ class SavedLogsIT {
             cluster.processes().forEach(MureProcess::kill);
             cluster.restore();
 
-            assertThat(lines(cli)).doesNotContain("release 1.").contains("release 20.");
+            CommandWaits.awaiting("both agents have reconnected").untilAsserted(() -> assertThat(lines(cli))
+                    .doesNotContain("release 1.").filteredOn("release 20."::equals).hasSize(2));
             assertThat(lines(cli, "--since", "1h")).containsAll(all).hasSize(80);
             assertThat(lines(cli, "--revision", "1", "--grep", "e 1.")).containsExactly("release 1.", "release 1.");
             assertThat(lines(cli, "--until", firstEnded)).containsOnly("release 1.", "other");

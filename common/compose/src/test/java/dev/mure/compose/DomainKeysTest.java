@@ -126,4 +126,25 @@ class DomainKeysTest {
                 """.formatted(entry))).hasMessageStartingWith("standard input:9: services.web.x-mure.endpoint.domains")
                 .hasMessageContaining(message);
     }
+
+    @Test
+    void readsProxyOptionsAsKeysAsTextAndAsALabel() {
+        StackSpec stack = stored("""
+                services:
+                  web:
+                    image: web
+                    deploy:
+                      labels: {mure.domain.1: 'c.test/a:80,allow=::1,compress,strip-path,"header=Vary: A, B"'}
+                    x-mure:
+                      endpoint:
+                        domains:
+                          - {name: a.test, path: /a, target: 80, allow: ["::1"], compress: true, strip_path: true,
+                             header: ["Vary: A, B"]}
+                          - 'b.test/a:80,allow=::1,compress,strip-path,"header=Vary: A, B"'
+                """);
+
+        assertThat(stack.getServices(0).getSpec().getEndpoint().getDomainsList()).map(DomainText::format).hasSize(3)
+                .allMatch(text -> text.endsWith(".test/a:80,allow=::1,compress,strip-path,\"header=Vary: A, B\""));
+        assertThat(stored(ComposeWriter.write(stack))).isEqualTo(stack);
+    }
 }

@@ -2,6 +2,7 @@ package dev.mure.features;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Domain;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FeatureOptions;
@@ -44,7 +45,8 @@ public enum Feature {
     /** Agents check repositories, know their numbers, and spare protected snapshots. */
     VERIFIED_BACKUPS(VolumeOrder.getDescriptor(), VolumeOrder.VERIFY_FIELD_NUMBER),
     /** Agents save the logs of all tasks that end, and filter logs. */
-    LOG_SEARCH(LogRange.getDescriptor(), LogRange.GREP_FIELD_NUMBER);
+    LOG_SEARCH(LogRange.getDescriptor(), LogRange.GREP_FIELD_NUMBER),
+    ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);
 
     private final int level;
 

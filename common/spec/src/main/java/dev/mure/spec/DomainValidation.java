@@ -100,6 +100,7 @@ final class DomainValidation {
                 && problems.require(!domain.getAllowPreflight() || !domain.getBasicAuth().isEmpty(),
                         "without a password, preflight requests pass anyway: leave out allow-preflight")
                 && checkTls(domain, problems)
+                && checkProxyOptions(domain, problems)
                 && problems.require(domain.getProtocol() != Domain.Protocol.UNRECOGNIZED,
                         "the protocol is not known to this manager: use HTTP or H2C")
                 && problems.checkDuration(domain.getTimeout())
@@ -124,6 +125,28 @@ final class DomainValidation {
                 && requireNone("the redirect ", DomainSyntax.findNameError(redirect), problems)
                 && problems.require(!DomainSyntax.isWildcard(redirect), "the redirect is a wildcard: give one name")
                 && problems.require(!redirect.equals(domain.getName()), "redirects to itself: give another name");
+    }
+
+    private static boolean checkProxyOptions(Domain domain, ProblemCollector problems) {
+        if (!problems.require(domain.getAllowCount() <= SpecLimits.DOMAIN_RANGES,
+                "at most " + SpecLimits.DOMAIN_RANGES + " values of allow are possible: combine addresses into ranges")
+                || !problems.require(domain.getHeaderCount() <= SpecLimits.DOMAIN_HEADERS,
+                        "at most " + SpecLimits.DOMAIN_HEADERS + " headers are possible: set the others in the task")) {
+            return false;
+        }
+        for (String range : domain.getAllowList()) {
+            if (!requireNone("allow " + quote(range) + " ", DomainSyntax.findRangeError(range), problems)) {
+                return false;
+            }
+        }
+        for (String header : domain.getHeaderList()) {
+            if (!requireNone("the header " + quote(header) + " ", DomainSyntax.findHeaderError(header), problems)) {
+                return false;
+            }
+        }
+        return problems.require(
+                !domain.getStripPath() || (!domain.getPath().isEmpty() && domain.getRedirect().isEmpty()),
+                "strip-path needs a path and a target port: add them, or leave it out");
     }
 
     private static boolean checkSecret(String name, ProblemCollector problems) {

@@ -30,12 +30,7 @@ public final class MountText {
         if (mount.getTmpfsOptions().getMode() > 0) {
             fields.add("tmpfs-mode=" + Integer.toOctalString(mount.getTmpfsOptions().getMode()));
         }
-        return fields.stream().map(MountText::quoteField).collect(Collectors.joining(","));
-    }
-
-    /** Quotes a field as in CSV, if necessary. */
-    private static String quoteField(String text) {
-        return text.contains(",") || text.contains("\"") ? '"' + text.replace("\"", "\"\"") + '"' : text;
+        return fields.stream().map(CsvFields::quote).collect(Collectors.joining(","));
     }
 
     private static void addBindOptions(Mount mount, List<String> fields) {

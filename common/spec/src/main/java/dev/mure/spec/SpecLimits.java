@@ -28,6 +28,8 @@ public final class SpecLimits {
     public static final int NETWORKS = 50;
     /** Maximum number of domains per service. */
     public static final int DOMAINS = 100;
+    public static final int DOMAIN_RANGES = 1_000;
+    public static final int DOMAIN_HEADERS = 20;
     /** Maximum number of stages at which an update pauses. */
     public static final int STAGES = 100;
     /** Maximum number of elements of any list in a Control API request. */

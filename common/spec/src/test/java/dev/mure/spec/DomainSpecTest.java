@@ -56,6 +56,7 @@ class DomainSpecTest {
             a.test:80 | update { shares { percent: 5 } } task { container { mounts { target: '/a' } } }
             a.test:80 | update { shares { percent: 5 } } task { container { mounts { source: 'db' target: '/a' read_only: true } } }
             b.test:81 | labels { key: 'mure.domain.1' value: 'B.test:81' }
+            a.test/api:80,strip-path,compress,allow=10.0.0.0/8,allow=2001:DB8::1,header=A:b |
                       | labels { key: 'mure.domains' value: 'not ours' }
                       | task { container { health { probe { http_path: '/up?a=%20' } } } }
             """)
@@ -68,6 +69,13 @@ class DomainSpecTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             10.0.0.1:80                 | | domain "10.0.0.1": the name is an IP address
             [fd00::1]:80                | | the name is an IP address
+            a.test:80,allow=10.0.0.0/33 | | allow "10.0.0.0/33" is invalid: expected an address
+            a.test:80,allow=office.test | | allow "office.test" is invalid
+            a.test:80,strip-path        | | strip-path needs a path
+            a.test:80,header=HSTS       | | the header "HSTS" is invalid: expected NAME: VALUE
+            a.test:80,header=content-LENGTH:1 | | would change how responses are transmitted
+            a.test:80,header=Transfer-Encoding:chunked | | would change how responses are transmitted
+            | endpoint { domains { name: 'a.test' target: 80 header: 'A: b\\r\\nC: d' } } | on one line
             a.test:443:80               | | the name has a path or port
             a_b.test:80                 | | the name is not a host name
             -a.test:80                  | | the name is not a host name

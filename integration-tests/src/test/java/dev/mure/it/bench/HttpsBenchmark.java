@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 final class HttpsBenchmark implements Benchmark {
 
     private static final int WARM_UP_RUN_SECONDS = 2;
-    private static final int WARM_UP_HANDSHAKES_PER_RUN = 500;
+    private static final int WARM_UP_REQUESTS_PER_RUN = 500;
     /** The share of its steady rate at which a proxy counts as warm. */
     private static final double WARM = 0.9;
     private static final int HANDSHAKES_PER_RUN = 2_000;
@@ -39,6 +39,10 @@ final class HttpsBenchmark implements Benchmark {
 
     private static final Workload HTTP1 = new Workload("http1", List.of("--h1", "--clients=32"));
     private static final Workload HTTP2 = new Workload("http2", List.of("--clients=4", "--max-concurrent-streams=8"));
+    /** The task answers these requests with a page of {@link #PAGE_BYTES}. */
+    private static final Workload GZIP =
+            new Workload("gzip", List.of("--h1", "--clients=32", "--header=Accept-Encoding: gzip"));
+    private static final int PAGE_BYTES = 50_000;
     private static final Workload HANDSHAKES =
             new Workload("handshake", List.of("--h1", "--clients=8", "--header=Connection: close"));
 
@@ -84,7 +88,8 @@ final class HttpsBenchmark implements Benchmark {
             cluster.cli().run("secret", "create", "localhost", credentials.toString()).succeeded();
             cluster.cli().run("service", "create", "--name", "web", "--env", "PORT=" + backendPort,
                     "--env", "PORT_80=" + backendPort, "--env", "PORT_81=" + FreePorts.next(),
-                    "--domain", "name=localhost,target=80,certificate=localhost", "fast:1").succeeded();
+                    "--env", "PAGE=" + createPage(cluster.directory()),
+                    "--domain", "name=localhost,target=80,certificate=localhost,compress", "fast:1").succeeded();
             List<Proxy> proxies = new ArrayList<>();
             proxies.add(new Proxy("mure", cluster.httpsPort(), cluster.agent("a1").pid()));
             for (PeerProxy peer : PeerProxy.values()) {
@@ -115,6 +120,13 @@ final class HttpsBenchmark implements Benchmark {
         }
     }
 
+    /** Uses real prose, because repeated text would compress unrealistically fast. */
+    private static Path createPage(Path directory) throws IOException {
+        Path licenses = Path.of("/usr/share/common-licenses");
+        String text = Files.readString(licenses.resolve("GPL-3")) + Files.readString(licenses.resolve("GFDL-1.3"));
+        return Files.writeString(directory.resolve("page.html"), text.substring(0, PAGE_BYTES));
+    }
+
     private static Path createCredentials(Path directory) throws IOException {
         Path key = directory.resolve("key.pem");
         Path certificate = directory.resolve("certificate.pem");
@@ -133,7 +145,8 @@ final class HttpsBenchmark implements Benchmark {
         List<WarmUpRun> runs = new ArrayList<>();
         long start = System.nanoTime();
         while (System.nanoTime() - start < duration.toNanos()) {
-            var _ = mure.load(HANDSHAKES, "--requests=" + WARM_UP_HANDSHAKES_PER_RUN);
+            var _ = mure.load(GZIP, "--requests=" + WARM_UP_REQUESTS_PER_RUN);
+            var _ = mure.load(HANDSHAKES, "--requests=" + WARM_UP_REQUESTS_PER_RUN);
             for (Workload workload : List.of(HTTP1, HTTP2)) {
                 double perSecond = mure.load(workload, "--duration=" + WARM_UP_RUN_SECONDS).perSecond();
                 long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
@@ -159,7 +172,7 @@ final class HttpsBenchmark implements Benchmark {
 
     private static Comparison compare(List<Proxy> proxies, int seconds, Path log) {
         Comparison comparison = new Comparison();
-        for (Workload workload : List.of(HTTP1, HTTP2, HANDSHAKES)) {
+        for (Workload workload : List.of(HTTP1, HTTP2, GZIP, HANDSHAKES)) {
             // h2load never ends a timed run whose clients reconnect.
             String length = workload.equals(HANDSHAKES) ? "--requests=" + HANDSHAKES_PER_RUN : "--duration=" + seconds;
             for (Proxy proxy : proxies) {

@@ -51,6 +51,8 @@ public final class TestImages {
                     exit
                 }' &
             cat > "$MURE_TASK_DIR/config" <<END
+            global
+              ${PAGE:+tune.bufsize 65536}
             defaults
               mode http
               timeout client 60s
@@ -58,6 +60,7 @@ public final class TestImages {
               timeout server 60s
             frontend web
               bind 127.0.0.1:$PORT_80
+              ${PAGE:+http-request return status 200 content-type text/html file $PAGE if { hdr(accept-encoding) -m found \\} }
               http-request return status 200 content-type text/plain string hello
             END
             exec haproxy -db -f "$MURE_TASK_DIR/config"

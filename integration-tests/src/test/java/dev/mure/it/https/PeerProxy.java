@@ -25,6 +25,7 @@ public enum PeerProxy {
             https://localhost:%1$d {
               bind 127.0.0.1
               tls %3$s %3$s
+              encode gzip
               reverse_proxy 127.0.0.1:%2$d
             }
             """) {
@@ -37,7 +38,9 @@ public enum PeerProxy {
     TRAEFIK("""
             http:
               routers:
-                web: {rule: "Host(`localhost`)", service: web, tls: {}}
+                web: {rule: "Host(`localhost`)", service: web, middlewares: [gzip], tls: {}}
+              middlewares:
+                gzip: {compress: {}}
               services:
                 web: {loadBalancer: {servers: [{url: "http://127.0.0.1:%2$d"}]}}
             tls:

@@ -5,10 +5,7 @@ import dev.mure.v1.Domain;
 import dev.mure.v1.HostRoute;
 import dev.mure.v1.HttpChallenge;
 import dev.mure.v1.Route;
-import io.netty.handler.ipfilter.IpFilterRuleType;
-import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -31,17 +28,9 @@ final class HostTable {
      *
      * @param sites ordered by path, the longest first
      */
-    record VirtualHost(HostRoute route, List<Site> sites, List<IpSubnetFilterRule> trustedProxies) {
+    record VirtualHost(HostRoute route, List<Site> sites, AddressRanges trustedProxies) {
         boolean trusts(@Nullable InetAddress address) {
-            if (address == null) {
-                return false;
-            }
-            for (IpSubnetFilterRule proxy : trustedProxies) {
-                if (proxy.matches(new InetSocketAddress(address, 0))) {
-                    return true;
-                }
-            }
-            return false;
+            return trustedProxies.contains(address);
         }
 
         boolean hasPaths() {
@@ -52,8 +41,8 @@ final class HostTable {
             return sites.stream().noneMatch(site -> site.domain().getHttp1Only());
         }
 
-        boolean hasPasswords() {
-            return sites.stream().anyMatch(site -> site.passwords().isPresent());
+        boolean hasGuards() {
+            return sites.stream().anyMatch(site -> site.hasPassword() || site.hasAllowList());
         }
 
         Optional<Site> site(String canonicalPath) {
@@ -101,28 +90,17 @@ final class HostTable {
                 blockingTaskIds.addAll(route.getBlockingTaskIdsList());
             }
         }
-        Map<List<String>, List<IpSubnetFilterRule>> parsedRanges = new HashMap<>();
+        Map<List<String>, AddressRanges> parsedRanges = new HashMap<>();
         Map<String, VirtualHost> hosts = new HashMap<>();
         sites.forEach((name, ofName) -> {
             HostRoute host = hostRoutes.getOrDefault(name, HostRoute.getDefaultInstance());
             ofName.sort(Comparator.comparingInt(site -> -site.domain().getPath().length()));
             hosts.put(name, new VirtualHost(host, ofName,
-                    parsedRanges.computeIfAbsent(host.getTrustedProxiesList(), HostTable::parseRanges)));
+                    parsedRanges.computeIfAbsent(host.getTrustedProxiesList(), AddressRanges::new)));
         });
         Set<String> drainedNodeIds = routes.services().values().stream().map(Route::getDrainedNodeId)
                 .filter(id -> !id.isEmpty()).collect(Collectors.toSet());
         return new HostTable(hosts, taskIds, blockingTaskIds, drainedNodeIds);
-    }
-
-    /** The managers have validated the ranges. */
-    private static List<IpSubnetFilterRule> parseRanges(List<String> ranges) {
-        return ranges.stream().map(range -> {
-            String[] parts = range.split("/");
-            InetAddress address = InetAddress.ofLiteral(parts[0]);
-            int bits = address.getAddress().length * Byte.SIZE;
-            return new IpSubnetFilterRule(address, parts.length > 1 ? Math.min(bits, Integer.parseInt(parts[1])) : bits,
-                    IpFilterRuleType.ACCEPT);
-        }).toList();
     }
 
     /** Finds a lower-case name, or else the wildcard that covers it. */

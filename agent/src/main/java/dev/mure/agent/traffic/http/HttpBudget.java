@@ -47,6 +47,11 @@ final class HttpBudget {
             return false;
         }
 
+        /** Takes the amount for work that can be left out, if at least half of the quota remains for the rest. */
+        boolean tryAcquireSpare(long amount) {
+            return used.get() + amount <= limit / 2 && tryAcquire(amount);
+        }
+
         void release(long amount) {
             used.addAndGet(-amount);
         }

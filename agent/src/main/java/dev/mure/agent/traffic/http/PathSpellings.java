@@ -10,12 +10,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Lists the readings of a request's path by common servers and frameworks, because the proxy cannot know which one the
- * task applies. A request needs the password of each protected path that one of the readings falls under, unless it is
+ * task applies. A request must pass the guard of each protected path that one of the readings falls under, unless it is
  * routed to a more specific path. An {@linkplain #isAmbiguous ambiguous} path is rejected. Pure.
  */
 final class PathSpellings {
@@ -161,17 +162,18 @@ final class PathSpellings {
     }
 
     /**
-     * Returns the sites with a password that the path can mean instead of the one that it is routed to.
+     * Returns the sites with a guard that the path can mean instead of the one that it is routed to.
      *
      * @param sites ordered by path, the longest first
+     * @param isGuarded tests for one kind of guard: a password, or an allow list
      */
-    List<Site> protectedSites(List<Site> sites) {
+    List<Site> protectedSites(List<Site> sites, Predicate<Site> isGuarded) {
         List<Site> meant = new ArrayList<>();
         for (Reading reading : readings) {
             // The entry that the path matches exactly wins over those that are no more specific.
             int minSegments = startsWith(reading.segments(), routed.segments()) ? routed.segments().size() + 1 : 0;
             for (Site site : sites) {
-                if (site.passwords().isPresent() && site.segments().size() >= minSegments
+                if (isGuarded.test(site) && site.segments().size() >= minSegments
                         && startsWith(reading.segments(), site.segments()) && mayReach(reading, site)) {
                     if (!meant.contains(site)) {
                         meant.add(site);
@@ -184,7 +186,7 @@ final class PathSpellings {
     }
 
     /**
-     * Another service's password counts too, because the routed one may run the same program or be a proxy for it. The
+     * Another service's guard counts too, because the routed one may run the same program or be a proxy for it. The
      * exception is a script of a service that has its own directory: {@code /wiki/index.php/Main_Page} is its page.
      */
     private boolean mayReach(Reading reading, Site site) {

@@ -85,6 +85,7 @@ final class ProxyExchange {
     private int newConnections;
     private int unprocessedRetries;
     private boolean taskKeepsAlive;
+    private @Nullable ResponseCompressor compressor;
     private int status;
     private long responseBytes;
 
@@ -223,7 +224,7 @@ final class ProxyExchange {
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
         awaitResponse(site().timeout());
-        String uri = Objects.requireNonNull(route).target().uri();
+        String uri = Objects.requireNonNull(route).taskUri();
         task.write(hasBody
                 ? new DefaultHttpRequest(HttpVersion.HTTP_1_1, request.method(), uri, request.headers())
                 : new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, request.method(), uri, Unpooled.EMPTY_BUFFER,
@@ -325,6 +326,9 @@ final class ProxyExchange {
         }
         begin(State.RESPONDING, head);
         ProxyHeaders.addDate(head.headers());
+        if (site().domain().getCompress()) {
+            compressor = ResponseCompressor.start(request, head, proxy.budget, client.channel.alloc());
+        }
         client.prepareResponse(head);
         if (head instanceof HttpContent whole) {
             onResponseContent(whole);
@@ -363,6 +367,7 @@ final class ProxyExchange {
             stream = true;
             proxy.streams(client.channel).add(target.getTaskId(), this);
         }
+        site().setHeaders(head.headers());
         visitor.ifPresent(known -> known.addCookie(head.headers(), Objects.requireNonNull(route).secure()));
         if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
             Objects.requireNonNull(attempt).countError();
@@ -371,7 +376,8 @@ final class ProxyExchange {
         }
     }
 
-    private void onResponseContent(HttpContent content) {
+    private void onResponseContent(HttpContent received) {
+        HttpContent content = compressor == null ? received : compressor.compress(received);
         responseBytes += content.content().readableBytes();
         if (!(content instanceof LastHttpContent last)) {
             var _ = client.channel.write(content);
@@ -522,6 +528,9 @@ final class ProxyExchange {
         if (request.method().equals(HttpMethod.HEAD)) {
             response.content().clear();
         }
+        if (route != null) {
+            site().setHeaders(response.headers());
+        }
         ProxyHeaders.addDate(response.headers());
         client.prepareResponse(response);
         end();
@@ -545,6 +554,10 @@ final class ProxyExchange {
             proxy.streams(client.channel).remove(target.getTaskId(), this);
         }
         body.discard();
+        if (compressor != null) {
+            compressor.close();
+            compressor = null;
+        }
         if (route != null && site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.
             accessLog.info("{} {} {} {} {} {}B {}ms", client.connection.peerText(), request.method(),

@@ -28,6 +28,7 @@ final class ProxyHeaders {
     private static final AsciiString FORWARDED_PROTO = AsciiString.cached("X-Forwarded-Proto");
     private static final AsciiString FORWARDED_FOR = AsciiString.cached("X-Forwarded-For");
     private static final AsciiString FORWARDED_HOST = AsciiString.cached("X-Forwarded-Host");
+    private static final AsciiString FORWARDED_PREFIX = AsciiString.cached("X-Forwarded-Prefix");
     private static final AsciiString REAL_IP = AsciiString.cached("X-Real-Ip");
     private static final AsciiString HOST = AsciiString.cached("Host");
     /** Includes the fields in which Netty's conversion from HTTP/2 stores its own data. */
@@ -119,7 +120,7 @@ final class ProxyHeaders {
             if (headers.contains(FORWARDED_FOR)) {
                 String earlier = String.join(", ", headers.getAll(FORWARDED_FOR));
                 chain = earlier + ", " + peer;
-                client = findClient(earlier, forward.host()).orElse(peer);
+                client = findClient(headers, forward.host()).map(NetUtil::toAddressString).orElse(peer);
             }
             if (headers.contains(FORWARDED_PROTO)) {
                 secure = isForwardedFromTls(headers);
@@ -129,6 +130,9 @@ final class ProxyHeaders {
             removeForwarding(headers);
         }
         headers.set(FORWARDED_FOR, chain).set(REAL_IP, client).set(FORWARDED_PROTO, secure ? "https" : "http");
+        if (forward.site().domain().getStripPath()) {
+            headers.set(FORWARDED_PREFIX, forward.site().domain().getPath());
+        }
         setIfAbsent(headers, FORWARDED_HOST, forward.target().authority());
         setIfAbsent(headers, FORWARDED_PORT, portOf(firstValue(headers.get(FORWARDED_HOST)), secure));
     }
@@ -137,7 +141,8 @@ final class ProxyHeaders {
      * Returns the last address that is not trusted, because that party may have invented all before it. If there is
      * none, returns the earliest proxy that is known.
      */
-    private static Optional<String> findClient(String chain, VirtualHost host) {
+    static Optional<InetAddress> findClient(HttpHeaders headers, VirtualHost host) {
+        String chain = String.join(",", headers.getAll(FORWARDED_FOR));
         InetAddress client = null;
         for (String entry : List.of(chain.split(",")).reversed()) {
             Matcher withPort = ADDRESS_AND_PORT.matcher(entry.strip());
@@ -152,7 +157,7 @@ final class ProxyHeaders {
                 break;
             }
         }
-        return Optional.ofNullable(client).map(NetUtil::toAddressString);
+        return Optional.ofNullable(client);
     }
 
     /** Returns the port that the client has addressed, which a router or proxy may have mapped to this node's. */

@@ -35,7 +35,17 @@ final class RequestRouter {
          * @param secure true if the client uses HTTPS, to this node or to that proxy
          */
         record Forward(VirtualHost host, Site site, List<Site> guards, RequestTarget target, boolean trusted,
-                boolean secure) implements Routing {}
+                boolean secure) implements Routing {
+
+            /** Returns the path and query that the task gets. */
+            String taskUri() {
+                if (!site.domain().getStripPath()) {
+                    return target.uri();
+                }
+                String rest = target.uri().substring(site.domain().getPath().length());
+                return rest.startsWith("/") ? rest : '/' + rest;
+            }
+        }
     }
 
     private final String nodeId;
@@ -63,9 +73,7 @@ final class RequestRouter {
         if (host.isEmpty()) {
             return respond(HttpResponseStatus.NOT_FOUND);
         }
-        boolean trusted = host.get().trusts(peer);
-        boolean secure = tls || (trusted && ProxyHeaders.isForwardedFromTls(request.headers()));
-        return route(request, target.get(), host.get(), trusted, secure);
+        return route(request, target.get(), host.get(), peer, tls);
     }
 
     private static boolean isHealthCheck(String uri) {
@@ -101,8 +109,8 @@ final class RequestRouter {
                 : Optional.empty();
     }
 
-    private Routing route(HttpRequest request, RequestTarget target, VirtualHost host, boolean trusted,
-            boolean secure) {
+    private Routing route(HttpRequest request, RequestTarget target, VirtualHost host, @Nullable InetAddress peer,
+            boolean tls) {
         Optional<String> challenge = target.uri().startsWith(CHALLENGE_PATH)
                 ? host.challengeResponse(target.path().substring(CHALLENGE_PATH.length()))
                 : Optional.empty();
@@ -118,26 +126,53 @@ final class RequestRouter {
             }
             site = match.get();
         }
-        boolean needsTls = site.domain().getTls() != Domain.Tls.OFF;
-        String redirect = site.domain().getRedirect();
-        if (!redirect.isEmpty() || (needsTls && !secure)) {
-            return new Routing.Respond(LocalResponses.redirect((secure || needsTls ? "https://" : "http://")
-                    + (redirect.isEmpty() ? target.host() : redirect) + port(target, needsTls && !secure)
-                    + (target.uri().startsWith("/") ? target.uri() : "/")));
-        }
         List<Site> guards = new ArrayList<>(0);
-        if (host.hasPaths() && host.hasPasswords()) {
+        List<Site> allowLists = new ArrayList<>(0);
+        if (host.hasPaths() && host.hasGuards()) {
             PathSpellings spellings = new PathSpellings(target.path(), site);
             if (spellings.isAmbiguous()) {
                 return respond(HttpResponseStatus.BAD_REQUEST);
             }
-            guards.addAll(spellings.protectedSites(host.sites()));
+            guards.addAll(spellings.protectedSites(host.sites(), Site::hasPassword));
+            allowLists.addAll(spellings.protectedSites(host.sites(), Site::hasAllowList));
         }
-        if (site.passwords().isPresent()) {
+        if (site.hasPassword()) {
             guards.add(site);
         }
+        if (site.hasAllowList()) {
+            allowLists.add(site);
+        }
+        boolean trusted = host.trusts(peer);
+        for (Site restricted : allowLists) {
+            InetAddress client = trusted ? ProxyHeaders.findClient(request.headers(), host).orElse(peer) : peer;
+            if (!restricted.allowed().contains(client)) {
+                return respond(HttpResponseStatus.FORBIDDEN);
+            }
+        }
         guards.removeIf(guard -> guard.domain().getAllowPreflight() && isPreflight(request));
-        return new Routing.Forward(host, site, guards, target, trusted, secure);
+        boolean secure = tls || (trusted && ProxyHeaders.isForwardedFromTls(request.headers()));
+        return redirectOrForward(new Routing.Forward(host, site, guards, target, trusted, secure));
+    }
+
+    private Routing redirectOrForward(Routing.Forward forward) {
+        Domain domain = forward.site().domain();
+        RequestTarget target = forward.target();
+        boolean switchesToTls = domain.getTls() != Domain.Tls.OFF && !forward.secure();
+        if (switchesToTls || !domain.getRedirect().isEmpty()) {
+            FullHttpResponse response =
+                    LocalResponses.redirect((forward.secure() || switchesToTls ? "https://" : "http://")
+                            + (domain.getRedirect().isEmpty() ? target.host() : domain.getRedirect())
+                            + port(target, switchesToTls)
+                            + (target.uri().startsWith("/") ? target.uri() : "/"));
+            if (!switchesToTls) { // HSTS must not be sent without TLS.
+                forward.site().setHeaders(response.headers());
+            }
+            return new Routing.Respond(response);
+        }
+        // In another spelling, such as /%61pi, it is unclear where the prefix ends.
+        return domain.getStripPath() && !forward.site().matches(target.path())
+                ? respond(HttpResponseStatus.BAD_REQUEST)
+                : forward;
     }
 
     /** Browsers send a CORS preflight without credentials, and without a body. */

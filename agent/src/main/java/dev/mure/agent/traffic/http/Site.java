@@ -7,6 +7,8 @@ import dev.mure.v1.HostRoute;
 import dev.mure.v1.RequestShare;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -24,9 +26,10 @@ import org.slf4j.LoggerFactory;
  * @param segments the segments of the domain's path, in lower case
  * @param share the division of requests between revisions; empty if every task gets the same share
  * @param passwords the password hashes by user; empty if the domain needs no password
+ * @param allowed the ranges of the domain's allow list, if it has one
  */
 record Site(Route route, Domain domain, List<String> segments, Optional<RequestShare> share,
-        Optional<Map<String, String>> passwords, Duration timeout) {
+        Optional<Map<String, String>> passwords, AddressRanges allowed, HttpHeaders headers, Duration timeout) {
     private static final Logger log = LoggerFactory.getLogger(Site.class);
 
     static Site of(Route route, Domain domain, HostRoute host) {
@@ -34,6 +37,7 @@ record Site(Route route, Domain domain, List<String> segments, Optional<RequestS
         List<String> segments = Arrays.stream(domain.getPath().toLowerCase(Locale.ROOT).split("/")).skip(1).toList();
         return new Site(route, domain, segments, shareOf(route, domain),
                 domain.getBasicAuth().isEmpty() ? Optional.empty() : Optional.of(passwords(domain, host)),
+                new AddressRanges(domain.getAllowList()), headersOf(domain),
                 timeout.isZero() ? HttpLimits.SILENCE_TIMEOUT : timeout);
     }
 
@@ -62,6 +66,31 @@ record Site(Route route, Domain domain, List<String> segments, Optional<RequestS
             log.warn("Cannot read secret {} of domain {}: {}", domain.getBasicAuth(), domain.getName(), e.getMessage());
             return Map.of();
         }
+    }
+
+    private static HttpHeaders headersOf(Domain domain) {
+        HttpHeaders headers = new DefaultHttpHeaders();
+        for (String header : domain.getHeaderList()) {
+            int colon = header.indexOf(':');
+            headers.add(header.substring(0, colon), header.substring(colon + 1).strip());
+        }
+        return headers;
+    }
+
+    /** Sets the domain's own headers in a response. */
+    void setHeaders(HttpHeaders response) {
+        if (!headers.isEmpty()) {
+            headers.names().forEach(response::remove);
+            response.add(headers);
+        }
+    }
+
+    boolean hasPassword() {
+        return passwords.isPresent();
+    }
+
+    boolean hasAllowList() {
+        return domain.getAllowCount() > 0;
     }
 
     /** Draws the revisions that a request should go to; empty if any will do. */

@@ -54,6 +54,8 @@ public record PortTable(RouteTable routes, Map<PublishedPort, Destination> ports
         return Optional.ofNullable(domains.get(address(routed)))
                 .filter(destination -> destination.domain().filter(current -> current.getRedirect().isEmpty()
                         && current.getProtocol() == routed.getProtocol()
+                        && current.getStripPath() == routed.getStripPath()
+                        && current.getAllowList().equals(routed.getAllowList())
                         && current.getBasicAuth().equals(routed.getBasicAuth())).isPresent());
     }
 

@@ -41,4 +41,12 @@ class HttpBudgetTest {
         budget.releaseTaskConnection();
         assertThat(exhaust(publishedPorts::tryAcquire)).isEqualTo(1);
     }
+
+    @Test
+    void compressionLeavesHalfOfTheMemoryToRequests() {
+        int compressions = exhaust(() -> budget.heap.tryAcquireSpare(ResponseCompressor.COST));
+
+        assertThat(compressions).isPositive();
+        assertThat(exhaust(() -> budget.heap.tryAcquire(ResponseCompressor.COST))).isGreaterThanOrEqualTo(compressions);
+    }
 }

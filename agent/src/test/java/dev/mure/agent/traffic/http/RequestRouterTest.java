@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +44,9 @@ class RequestRouterTest {
                     domain("staging.test", "/hooks/api.php")),
             "wiki", route("wiki", domain("staging.test", "/wiki"), locked("staging.test", "/wiki/private"),
                     locked("site.test", "/ops")),
+            "office", route("office", domain("shop.test", "/office").addAllow("192.0.2.0/28").addAllow("fd00::/8"),
+                    domain("shop.test", "/office/open"), domain("shop.test", "/app").setStripPath(true),
+                    domain("office.test", "").addAllow("2001:db8:1::/48")),
             "v2", route("v2", domain("shop.test", "/api/v2")),
             "host", Route.newBuilder().setHost(HostRoute.newBuilder().setName("shop.test")
                     .addChallenges(HttpChallenge.newBuilder().setToken("token").setResponse("proof"))
@@ -254,6 +258,44 @@ class RequestRouterTest {
         request.headers().set("X-Forwarded-Proto", schemes);
 
         assertThat(describe(router.route(request, HOSTS, PROXY, false))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.15      |                         | shop.test   | /office/a         | office /office/a
+            192.0.2.16      |                         | shop.test   | /office/a         | 403
+            fdff::1         |                         | shop.test   | /office           | office /office
+            fe00::1         |                         | shop.test   | /office           | 403
+            192.0.2.16      |                         | shop.test   | /OFFICE.json      | 403
+            192.0.2.16      |                         | shop.test   | /index.php/office | 403
+            192.0.2.16      |                         | shop.test   | /office/open      | office /office/open
+            192.0.2.16      | 192.0.2.1               | shop.test   | /office           | 403
+            10.1.2.3        | 192.0.2.1, 10.0.0.9     | shop.test   | /office           | office /office
+            10.1.2.3        | 192.0.2.1, 198.51.100.1 | shop.test   | /office           | 403
+            10.1.2.3        |                         | shop.test   | /office           | 403
+            2001:db8:1:f::1 |                         | office.test | /                 | office /
+            192.0.2.1       |                         | office.test | /                 | 403
+            192.0.2.1       |                         | office.test | /.well-known/mure/health | 200 ok
+            192.0.2.16      |                         | shop.test   | /.well-known/acme-challenge/token | 200 proof
+            """)
+    void servesOnlyAllowedClients(String peer, @Nullable String forwardedFor, String host, String uri,
+            String expected) {
+        HttpRequest request = request(host, uri);
+        if (forwardedFor != null) {
+            request.headers().set("X-Forwarded-For", forwardedFor);
+        }
+
+        assertThat(describe(router.route(request, HOSTS, InetAddress.ofLiteral(peer), true)).strip())
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/app,/", "/app/,/", "/app?a=/app,/?a=/app", "/app/app/%2F,/app/%2F", "/%61pp/a,400", "//app,400"})
+    void stripsThePath(String uri, String expected) {
+        Routing routing = router.route(request("shop.test", uri), HOSTS, CLIENT, true);
+
+        assertThat(routing instanceof Routing.Forward forward ? forward.taskUri() : describe(routing))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -7,6 +7,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.node.Pem;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.TextFile;
+import dev.mure.spec.CsvFields;
 import dev.mure.v1.IssueClientCertificateResponse;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -84,7 +85,6 @@ record DockerCertDirectory(Path path) {
 
     /** Formats one field of the endpoint, which Docker parses as a CSV line. */
     private String csvField(String key, String file) {
-        String text = key + '=' + path.resolve(file);
-        return text.indexOf(',') < 0 && text.indexOf('"') < 0 ? text : '"' + text.replace("\"", "\"\"") + '"';
+        return CsvFields.quote(key + '=' + path.resolve(file));
     }
 }

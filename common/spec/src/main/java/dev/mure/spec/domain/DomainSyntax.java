@@ -1,11 +1,15 @@
 package dev.mure.spec.domain;
 
+import dev.mure.node.AddressRange;
+import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Checks the normalized names and paths of domains. An error states the problem and its fix, without a subject. */
+/** Checks the normalized parts of domains. An error states the problem and its fix, without a subject. */
 public final class DomainSyntax {
 
     private static final int MAX_NAME = 253;
@@ -18,6 +22,15 @@ public final class DomainSyntax {
     private static final Pattern IP_ADDRESS = Pattern.compile("(?:.*\\.)?[0-9]+|\\[?[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*]?");
     /** The unreserved characters of RFC 3986, which need no percent-encoding. */
     private static final Pattern PATH = Pattern.compile("[A-Za-z0-9._~/-]*");
+
+    private static final Pattern IPV6_RANGE = Pattern.compile("([\\p{XDigit}:.]+)(?:/([0-9]{1,3}))?");
+    private static final int IPV6_BITS = 128;
+    private static final Pattern HEADER = Pattern.compile("([\\w!#$%&'*+.^`|~-]+): *[!-~][ -~]*");
+    private static final int MAX_HEADER = 4_096;
+    /** The headers that delimit a message or belong to one connection. Netty uses the last for HTTP/2 streams. */
+    private static final Pattern FRAMING_HEADER =
+            Pattern.compile("(?i)content-(length|encoding|range)|transfer-encoding"
+                    + "|(proxy-)?connection|keep-alive|upgrade|te|trailer|host|x-http2-.*");
 
     private DomainSyntax() {}
 
@@ -67,6 +80,37 @@ public final class DomainSyntax {
         }
         return List.of("//", "/./", "/../").stream().anyMatch((path + '/')::contains)
                 ? Optional.of("has an empty, '.' or '..' segment: leave it out")
+                : Optional.empty();
+    }
+
+    /** Checks the address or range of clients or proxies. */
+    public static Optional<String> findRangeError(String range) {
+        return (range.equals(range.strip()) && AddressRange.parse(range).isPresent()) || isIpv6Range(range)
+                ? Optional.empty()
+                : Optional.of("is invalid: expected an address, or a range such as 10.0.0.0/8 or 2001:db8::/32");
+    }
+
+    private static boolean isIpv6Range(String text) {
+        Matcher range = IPV6_RANGE.matcher(text);
+        try {
+            return range.matches() && InetAddress.ofLiteral(range.group(1)) instanceof Inet6Address
+                    && (range.group(2) == null || Integer.parseInt(range.group(2)) <= IPV6_BITS);
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Checks a response header, written as {@code Name: value}. */
+    public static Optional<String> findHeaderError(String header) {
+        if (header.length() > MAX_HEADER) {
+            return Optional.of("is too long: at most " + MAX_HEADER + " characters");
+        }
+        Matcher field = HEADER.matcher(header);
+        if (!field.matches()) {
+            return Optional.of("is invalid: expected NAME: VALUE on one line, in ASCII");
+        }
+        return FRAMING_HEADER.matcher(field.group(1)).matches()
+                ? Optional.of("would change how responses are transmitted: leave it out")
                 : Optional.empty();
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.CsvFields;
 import dev.mure.v1.Domain;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,8 +23,11 @@ public final class DomainText {
             + " target=PORT or redirect=NAME";
 
     private static final String EXPECTED_KEYS = "only the keys name, target, path, tls, certificate, protocol,"
-            + " redirect, basic-auth, allow-preflight, http1-only, sticky, timeout and access-log";
-    private static final Set<String> BOOLEAN_KEYS = Set.of("allow-preflight", "http1-only", "sticky", "access-log");
+            + " redirect, basic-auth, allow-preflight, allow, compress, strip-path, header, http1-only, sticky,"
+            + " timeout and access-log";
+    private static final Set<String> BOOLEAN_KEYS =
+            Set.of("allow-preflight", "http1-only", "sticky", "access-log", "compress", "strip-path");
+    private static final Set<String> REPEATABLE_KEYS = Set.of("allow", "header");
     private static final Pattern PORT = Pattern.compile("[1-9][0-9]{0,4}");
     private static final int MAX_PORT = 65_535;
 
@@ -35,14 +39,13 @@ public final class DomainText {
      * @throws IllegalArgumentException with the expected format, phrased to follow the word "expected"
      */
     public static Domain parse(String text) {
-        require(!text.contains("://"), "names without http:// or https://");
         Domain.Builder domain = Domain.newBuilder();
         Set<String> keys = new HashSet<>();
         for (String field : longFormFields(text)) {
             int equals = field.indexOf('=');
             String key = equals < 0 ? field : field.substring(0, equals);
             set(domain, key, equals >= 0 ? field.substring(equals + 1) : BOOLEAN_KEYS.contains(key) ? "true" : "");
-            require(keys.add(key), key + " only once");
+            require(keys.add(key) || REPEATABLE_KEYS.contains(key), key + " only once");
         }
         require(keys.contains("name") && (keys.contains("target") || keys.contains("redirect")), EXPECTED);
         return domain.build();
@@ -51,8 +54,10 @@ public final class DomainText {
     /** Splits the text at its commas, and expands a short form at its start. */
     private static List<String> longFormFields(String text) {
         List<String> fields = new ArrayList<>();
-        for (String field : text.split(",", -1)) {
+        for (String field : CsvFields.split(text)) {
             fields.add(field.strip());
+            require(!field.contains("://") || fields.getLast().startsWith("header="),
+                    "names without http:// or https://");
         }
         String first = fields.getFirst();
         if (first.contains("=") || BOOLEAN_KEYS.contains(first)) {
@@ -96,7 +101,13 @@ public final class DomainText {
             case "sticky" -> domain.setSticky(parseBoolean(key, value));
             case "timeout" -> domain.setTimeout(parseTimeout(value));
             case "access-log" -> domain.setAccessLog(parseBoolean(key, value));
-            default -> throw new IllegalArgumentException(EXPECTED_KEYS);
+            case "allow" -> domain.addAllow(nonEmpty(value, "allow=CIDR"));
+            case "compress" -> domain.setCompress(parseBoolean(key, value));
+            case "strip-path" -> domain.setStripPath(parseBoolean(key, value));
+            case "header" -> domain.addHeader(nonEmpty(value, "header=NAME: VALUE"));
+            default -> throw new IllegalArgumentException(domain.getHeaderCount() == 0
+                    ? EXPECTED_KEYS
+                    : "a header with a comma in double quotes, as in \"header=Vary: A, B\", and " + EXPECTED_KEYS);
         }
     }
 
@@ -157,6 +168,10 @@ public final class DomainText {
         text.append(domain.getProtocol() == Domain.Protocol.H2C ? ",protocol=h2c" : "");
         appendUnlessEmpty(text, "basic-auth", domain.getBasicAuth());
         text.append(domain.getAllowPreflight() ? ",allow-preflight" : "");
+        domain.getAllowList().forEach(range -> text.append(",allow=").append(range));
+        text.append(domain.getCompress() ? ",compress" : "");
+        text.append(domain.getStripPath() ? ",strip-path" : "");
+        domain.getHeaderList().forEach(header -> text.append(',').append(CsvFields.quote("header=" + header)));
         text.append(domain.getHttp1Only() ? ",http1-only" : "");
         text.append(domain.getSticky() ? ",sticky" : "");
         if (domain.hasTimeout()) {

@@ -14,12 +14,14 @@ class DomainTextTest {
     @Test
     void setsEveryField() throws TextFormat.ParseException {
         Domain domain = DomainText.parse("name=a.test,path=/api,target=80,tls=off,certificate=pem,protocol=h2c,"
-                + "redirect=b.test,basic-auth=users,allow-preflight,http1-only,sticky,timeout=1m30s,access-log");
+                + "redirect=b.test,basic-auth=users,allow-preflight,http1-only,sticky,timeout=1m30s,access-log,"
+                + "allow=10.0.0.0/8,allow=::1,compress,strip-path,header=A: https://b,\"header=C: \"\"d\"\", e\"");
 
         assertThat(domain).isEqualTo(TextFormat.parse("""
                 name: 'a.test' path: '/api' target: 80 tls: OFF certificate: 'pem' protocol: H2C redirect: 'b.test'
                 basic_auth: 'users' allow_preflight: true http1_only: true sticky: true
-                timeout { seconds: 90 } access_log: true""", Domain.class));
+                timeout { seconds: 90 } access_log: true allow: ['10.0.0.0/8', '::1'] compress: true strip_path: true
+                header: ['A: https://b', 'C: "d", e']""", Domain.class));
         assertThat(domain.getAllFields()).hasSameSizeAs(Domain.getDescriptor().getFields());
         assertThat(DomainText.parse(DomainText.format(domain))).isEqualTo(domain);
     }
@@ -57,6 +59,9 @@ class DomainTextTest {
             a.test:80,protocol=grpc        | protocol=http or protocol=h2c
             a.test:80,basic-auth=          | basic-auth=SECRET
             a.test:80,basic-auth           | basic-auth=SECRET
+            a.test:80,allow=               | allow=CIDR
+            a.test:80,header=Vary: A, B    | a header with a comma in double quotes
+            a.test:80,"header=Vary: A      | a closing quotation mark
             a.test:80,sticky=yes           | sticky, sticky=true
             a.test:80,timeout=60           | timeout with a duration
             """)

@@ -97,6 +97,7 @@ final class RouteCache {
 
     private static RouteSnapshot routesForLevel(Version version, int level) {
         RouteSnapshot routes = level >= Feature.DOMAINS.level() ? version.routes : version.routes.withoutDomains();
+        routes = level >= Feature.ALLOW_LISTS.level() ? routes : routes.withoutAllowLists();
         return level >= Feature.NETWORK_LAYOUTS.level() ? routes : routes.withoutLayouts();
     }
 }

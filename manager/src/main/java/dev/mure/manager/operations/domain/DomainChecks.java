@@ -1,8 +1,8 @@
 package dev.mure.manager.operations.domain;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.docker.StackLabel;
 import dev.mure.features.DomainNames;
-import dev.mure.features.NewFields;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -17,6 +17,7 @@ import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.domain.RedirectLoops;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -65,9 +66,11 @@ public final class DomainChecks {
                             : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
             requireOrderable(state, domain);
-            if (domain.getAllowPreflight() || domain.getHttp1Only()) {
-                requireAgents(state, NewFields.of(domain).level(), "domain " + DomainText.address(domain) + ": "
-                        + (domain.getAllowPreflight() ? "allow-preflight" : "http1-only"));
+            for (FieldDescriptor option : domain.getAllFields().keySet()) {
+                if (option.getOptions().hasExtension(FeatureOptions.sinceLevel)) {
+                    requireAgents(state, option.getOptions().getExtension(FeatureOptions.sinceLevel),
+                            "domain " + DomainText.address(domain) + ": " + option.getName().replace('_', '-'));
+                }
             }
         }
         Stream<Domain> all = Stream.concat(after.getEndpoint().getDomainsList().stream(),

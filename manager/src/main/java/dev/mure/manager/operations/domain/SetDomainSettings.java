@@ -11,8 +11,8 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.AddressRange;
 import dev.mure.spec.SpecValidation;
+import dev.mure.spec.domain.DomainSyntax;
 import dev.mure.trust.Certificates;
 import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.Cluster;
@@ -21,8 +21,6 @@ import dev.mure.v1.DomainSettings;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.ExternalAccountKey;
 import dev.mure.v1.Mutation;
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.security.cert.X509Certificate;
@@ -31,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -44,11 +41,9 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
     private static final int MAX_TEXT_LENGTH = 254;
     /** Bounds the transaction. Further names are retried when their backoff ends. */
     private static final int MAX_RETRIED_NAMES = 50;
-    private static final int IPV6_BITS = 128;
     private static final int MAX_KEY_BYTES = 1024;
     private static final Pattern KEY_ID = Pattern.compile("\\p{Graph}{1," + MAX_TEXT_LENGTH + "}");
     private static final Pattern EMAIL = Pattern.compile("[\\w.+'-]+@[A-Za-z0-9-]+(?:\\.[A-Za-z0-9-]+)+");
-    private static final Pattern IPV6_RANGE = Pattern.compile("([0-9a-f:.]+)(?:/([0-9]{1,3}))?");
 
     @Override
     public DecisionResult<Boolean> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -199,20 +194,10 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         List<String> normalized =
                 ranges.stream().map(range -> range.strip().toLowerCase(Locale.ROOT)).distinct().sorted().toList();
         for (String range : normalized) {
-            RequestChecks.require(AddressRange.parse(range).isPresent() || isIpv6Range(range),
-                    "trusted-proxy: " + SpecValidation.quote(range) + " is invalid: expected an address, or a range"
-                            + " such as 10.0.0.0/8 or 2001:db8::/32");
+            Optional<String> error = DomainSyntax.findRangeError(range);
+            RequestChecks.require(error.isEmpty(),
+                    "trusted-proxy: " + SpecValidation.quote(range) + " " + error.orElse(""));
         }
         return normalized;
-    }
-
-    private static boolean isIpv6Range(String text) {
-        Matcher range = IPV6_RANGE.matcher(text);
-        try {
-            return range.matches() && InetAddress.ofLiteral(range.group(1)) instanceof Inet6Address
-                    && (range.group(2) == null || Integer.parseInt(range.group(2)) <= IPV6_BITS);
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
     }
 }

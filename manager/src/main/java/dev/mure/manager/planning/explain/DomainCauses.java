@@ -43,8 +43,10 @@ final class DomainCauses {
         }
         List<Cause> causes = new ArrayList<>();
         ClosedPorts.ofDomains(state, service).forEach(port -> causes.add(closedPort(port)));
+        boolean hasAllowList = domains.stream().anyMatch(domain -> domain.getAllowCount() > 0);
+        Feature required = hasAllowList ? Feature.ALLOW_LISTS : Feature.DOMAINS;
         List<Node> older = state.nodes().stream()
-                .filter(node -> TaskStates.isProxying(node) && !Feature.DOMAINS.isSupportedBy(node.getDescription()))
+                .filter(node -> TaskStates.isProxying(node) && !required.isSupportedBy(node.getDescription()))
                 .sorted(Comparator.comparing(Node::getName)).toList();
         if (!older.isEmpty()) {
             causes.add(unsupported(older));

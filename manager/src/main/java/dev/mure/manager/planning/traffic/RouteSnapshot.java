@@ -5,6 +5,7 @@ import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Domain;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.RemovedNode;
 import dev.mure.v1.Route;
@@ -47,6 +48,26 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                         ? route
                         : route.toBuilder().clearDomains().clearShare().build()));
         return new RouteSnapshot(supported, removedNodes, mesh);
+    }
+
+    /**
+     * Returns the routes for an agent that would ignore allow lists. Their domains get a password that does not exist,
+     * so that it serves them to nobody.
+     */
+    public RouteSnapshot withoutAllowLists() {
+        Map<String, Route> locked = new HashMap<>(services);
+        for (Route route : services.values()) {
+            for (int i = 0; i < route.getDomainsCount(); i++) {
+                Domain domain = route.getDomains(i);
+                if (domain.getAllowCount() > 0) {
+                    locked.put(route.getServiceId(), locked.getOrDefault(route.getServiceId(), route).toBuilder()
+                            .setDomains(i, domain.toBuilder().clearAllow().clearAllowPreflight().clearRedirect()
+                                    .setBasicAuth("(no secret has this name)"))
+                            .build());
+                }
+            }
+        }
+        return new RouteSnapshot(locked, removedNodes, mesh);
     }
 
     /** True if the nodes have to answer a probe or an ACME challenge. */

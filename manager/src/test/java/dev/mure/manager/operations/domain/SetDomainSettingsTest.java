@@ -59,6 +59,8 @@ class SetDomainSettingsTest {
                 .hasMessage("proxy-protocol: needs a newer agent on old: upgrade Mure there first");
         assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,http1-only"))
                 .hasMessageContaining("domain b.test: http1-only: needs a newer agent on old:");
+        assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,allow=::1"))
+                .hasMessageContaining("domain b.test: allow: needs a newer agent on new, old:");
     }
 
     @Test

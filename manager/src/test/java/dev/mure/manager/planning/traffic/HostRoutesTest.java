@@ -2,12 +2,14 @@ package dev.mure.manager.planning.traffic;
 
 import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.HostRoute;
@@ -97,6 +99,15 @@ class HostRoutesTest {
 
         assertThat(routes().withoutDomains().services().values()).singleElement()
                 .returns("api", Route::getServiceName).returns(0, Route::getDomainsCount);
+    }
+
+    @Test
+    void anAgentWithoutAllowListsGetsAPasswordThatNobodyHas() throws Exception {
+        cluster.put("shop", "a.test:1 a.test/admin:1,allow=10.0.0.0/8 b.test,redirect=a.test,allow=::1");
+
+        assertThat(routes().withoutAllowLists().services().get("shop").getDomainsList())
+                .extracting(domain -> !domain.getBasicAuth().isEmpty(), Domain::getRedirect)
+                .containsExactly(tuple(false, ""), tuple(true, ""), tuple(true, ""));
     }
 
     @Test

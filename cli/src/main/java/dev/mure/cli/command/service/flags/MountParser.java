@@ -3,10 +3,10 @@ package dev.mure.cli.command.service.flags;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.text.ByteSize;
+import dev.mure.spec.CsvFields;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
@@ -146,32 +146,11 @@ final class MountParser {
         return Flags.invalid(flag, text, expected);
     }
 
-    /**
-     * Splits the text at commas. A field that contains a comma is quoted:
-     * {@code type=volume,"volume-opt=o=addr=10.0.0.1,rw",target=/data}.
-     */
     private List<String> splitFields() {
-        List<String> fields = new ArrayList<>();
-        StringBuilder field = new StringBuilder();
-        boolean quoted = false;
-        for (int i = 0; i < text.length(); i++) {
-            char next = text.charAt(i);
-            if (next == '"' && quoted && i + 1 < text.length() && text.charAt(i + 1) == '"') {
-                field.append(next);
-                i++;
-            } else if (next == '"') {
-                quoted = !quoted;
-            } else if (next == ',' && !quoted) {
-                fields.add(field.toString());
-                field.setLength(0);
-            } else {
-                field.append(next);
-            }
+        try {
+            return CsvFields.split(text);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
         }
-        if (quoted) {
-            throw invalid("a closing quotation mark");
-        }
-        fields.add(field.toString());
-        return fields;
     }
 }

@@ -169,7 +169,7 @@ public final class SpecTable {
                     "NAME[/PATH]:PORT, for example shop.example.com:8080, or name=NAME with target=PORT or"
                             + " redirect=NAME. Other keys, after either form: path, tls=auto|internal|off,"
                             + " certificate=SECRET, protocol=http|h2c, basic-auth=SECRET, allow-preflight, sticky,"
-                            + " timeout, access-log, http1-only.",
+                            + " timeout, access-log, http1-only, allow=CIDR, compress, strip-path, header=NAME:VALUE.",
                     "endpoint.domains", new DomainEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network attachment",
                     "Its name, or name=NETWORK,alias=NAME to give the service an alias there; host uses the node's"

@@ -63,8 +63,13 @@ final class LogSearchBenchmark implements Benchmark {
         int tasks = megabytes / TASK_MEGABYTES;
         String name = "logs" + megabytes;
         fill(cluster, name, text, tasks);
+        String sessionBefore = sessionOf(cluster);
         cluster.agent("a1").terminate();
         cluster.restore();
+        await("the agent has reconnected").atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+            assertThat(sessionOf(cluster)).isNotEqualTo(sessionBefore);
+            assertThat(cluster.cli().run("service", "logs", "--since", "1ms", name).err()).isEmpty();
+        });
         String session = sessionOf(cluster);
         List<String> zgrep = new ArrayList<>(List.of("zgrep", "-F", TEXT));
         zgrep.addAll(Collections.nCopies(tasks, text + ".gz"));

@@ -152,6 +152,8 @@ public final class TaskLogs {
                     saved.problems().forEach(this::reportProblem);
                     merger.holdBack();
                     addedTaskIds.retainAll(tasks.keySet());
+                    // Saved logs take turns, even those of listed tasks: a job may have hundreds.
+                    saved.logs().forEach(log -> addedTaskIds.add(log.task().getId()));
                     for (Task task : tasks.values()) {
                         if (LogSelection.hasLog(task) && !addedTaskIds.contains(task.getId())
                                 && add(snapshot, task, threads)) {
@@ -159,10 +161,8 @@ public final class TaskLogs {
                         }
                     }
                     for (SavedLogListing.Entry log : saved.logs()) {
-                        if (!addedTaskIds.contains(log.task().getId())) {
-                            merger.awaitTurn(log.firstLineAt());
-                            boolean _ = add(snapshot, log.task(), threads);
-                        }
+                        merger.awaitTurn(log.firstLineAt());
+                        boolean _ = add(snapshot, tasks.getOrDefault(log.task().getId(), log.task()), threads);
                     }
                     merger.release();
                     if (!range.getFollow() || !selection.mayGrow(snapshot)) {

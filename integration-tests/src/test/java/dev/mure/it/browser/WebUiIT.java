@@ -463,6 +463,22 @@ class WebUiIT {
         driver.assertShows(driver.panel("Logs"), "of report.1", "IndexError");
     }
 
+    @Test
+    void searchesTheLogsOfARevisionAndShowsRecentRestarts() {
+        create("search", "search:5.1", 1, "--restart-delay 100ms");
+        driver.navigate("#/services/search");
+        driver.assertShows(driver.panel("Recent restarts"), "search.1", "non-zero exit (3)");
+        mure("service update --image search:5.0 search");
+
+        driver.click(driver.panel("Revisions"), "Logs of revision 1");
+        driver.assertShows(driver.panel("Logs"), "of revision 1, saved", "reading /etc/search");
+        driver.panel("Logs").getByLabel("Filter the logs").fill("IndexError");
+
+        assertThat(driver.panel("Logs")).not().containsText("reading /etc/search");
+        driver.assertShows(driver.panel("Logs"), "index format 7");
+        driver.assertAccessible("saved logs");
+    }
+
     /** Returns the CLI of a remote user who connects through a context. */
     private MureCli remoteUser(String name, String role, Path directory) throws IOException {
         Path portFile = directory.resolve("port");

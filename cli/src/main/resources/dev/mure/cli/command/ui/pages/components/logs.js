@@ -15,7 +15,13 @@ const RENDER_INTERVAL_MS = 200;
 const TYPING_PAUSE_MS = 400;
 const HOUR_MS = 3_600_000;
 /** The periods by their length; the last one is limited only by what the nodes keep. */
-const PERIODS = { Live: 0, 'Last hour': HOUR_MS, 'Last day': 24 * HOUR_MS, 'Last week': 168 * HOUR_MS, 'All saved': Number.POSITIVE_INFINITY };
+const PERIODS = {
+  Live: 0,
+  'Last hour': HOUR_MS,
+  'Last day': 24 * HOUR_MS,
+  'Last week': 168 * HOUR_MS,
+  'All saved': Number.POSITIVE_INFINITY,
+};
 
 /** @typedef {keyof typeof PERIODS} Period */
 /** @typedef {{target?: string, stack?: string, revision?: string}} Selector */
@@ -85,7 +91,12 @@ export function Logs({ selector, taskCount, selectedTask, selectedRevision, onSh
   const isSelected = Boolean(selectedTask || selectedRevision);
   const isShown = following || isSelected || !isLive;
   const source = selectedTask ? { target: selectedTask.id } : { ...selector, ...(selectedRevision && { revision: selectedRevision }) };
-  const { lines, error, done } = useLog(isShown ? source : undefined, selectedTask ? 500 : taskCount > 12 ? 5 : 50, period, useSettled(query));
+  const { lines, error, done } = useLog(
+    isShown ? source : undefined,
+    selectedTask ? 500 : taskCount > 12 ? 5 : 50,
+    period,
+    useSettled(query),
+  );
   const container = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => {
     if (!frozenLines) container.current?.scrollTo(0, container.current.scrollHeight);

@@ -56,7 +56,7 @@ export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
     [service.revision, service.rollbackTarget, service.rollout?.state, JSON.stringify(summary.cells)],
   );
   return html`
-    ${!service.spec?.job && html`<${RecentRestarts} views=${data?.revisions ?? []} summary=${summary} onShowLog=${onShowTaskLog} />`}
+    ${!summary.job && html`<${RecentRestarts} views=${data?.revisions ?? []} summary=${summary} onShowLog=${onShowTaskLog} />`}
     <${Section} title="Revisions" note="newest first">
       <ol class="sheet revisions">
         ${data?.revisions?.map((view) => {

@@ -111,11 +111,11 @@ prepare_guide() {
         imports+=($!)
     done
     wait "${imports[@]}"
-    on $laptop 'dpkg -i mure_*.deb; ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519'
+    on $laptop 'dpkg -i mure_*.deb; mkdir -p /root/.ssh; ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519'
     for node in 1 2 3 4; do
         install -D -m 600 "$work/root$laptop/root/.ssh/id_ed25519.pub" "$work/root$node/root/.ssh/authorized_keys"
         on $node 'systemctl start ssh'
-        on $laptop "ssh-keyscan 10.77.0.$node >>~/.ssh/known_hosts"
+        on $laptop "ssh-keyscan 10.77.0.$node >>/root/.ssh/known_hosts"
     done
     resolve_domain 1
     start_servers
@@ -125,7 +125,7 @@ prepare_guide() {
 # Root may always open the socket. Another user needs the group, and the advice must work as printed.
 log_in_as_a_user() {
     local advice
-    on 1 'useradd -m -p "*" ann; cp -r ~/.ssh ~ann; chown -R ann ~ann'
+    on 1 'useradd -m -p "*" ann; cp -r /root/.ssh ~ann; chown -R ann ~ann'
     advice=$(as_user laptop '! mure --host ssh://ann@10.77.0.1 node ls' | grep -o 'usermod -aG mure ann') || fail 'no advice to join the group'
     on 1 "$advice"
     as_user laptop 'mure --host ssh://ann@10.77.0.1 node ls'

@@ -26,9 +26,6 @@ public final class SshTunnel {
     /** Ignores Ctrl-C, because a command may still need the manager to clean up. $0 is the private directory. */
     private static final String LOCAL_SCRIPT = "trap '' INT HUP; ssh \"$@\"; code=$?; rm -rf \"$0\"; exit $code";
 
-    /** Reports the login. The forwarding itself does not tell a forbidden socket from a missing one. */
-    private static final String REMOTE_SCRIPT = "sh -c 's=%1$s; d=%2$s; echo;"
-            + " if [ -e $s -a ! -w $s ] || [ -d $d -a ! -x $d ]; then echo %3$s; else echo %4$s; exec cat; fi'";
     private static final String LOGGED_IN = "mure-logged-in";
     private static final String FORBIDDEN = "mure-forbidden";
 
@@ -107,7 +104,10 @@ public final class SshTunnel {
         command.addAll(List.of("-L", localSocket + ":" + address.socket()));
         command.addAll(address.arguments());
         command.add(command.size() - 1, "--");
-        command.add(REMOTE_SCRIPT.formatted(address.socket(), address.socket().getParent(), FORBIDDEN, LOGGED_IN));
+        // The forwarding reports neither the login, nor whether a socket is forbidden or missing.
+        command.add(("sh -c 's=%s; d=%s; echo; if [ -e $s -a ! -w $s ] || [ -d $d -a ! -x $d ]; then echo %s;"
+                + " else echo %s; exec cat; fi'")
+                .formatted(address.socket(), address.socket().getParent(), FORBIDDEN, LOGGED_IN));
         // Hints such as "touch your security key" go to standard error.
         return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     }

@@ -31,7 +31,11 @@ public interface InterruptHooks {
                     // The process is exiting, so the error cannot be reported.
                 }
             }, "mure-last-act");
-            Runtime.getRuntime().addShutdownHook(hook);
+            try {
+                Runtime.getRuntime().addShutdownHook(hook);
+            } catch (IllegalStateException e) {
+                return () -> {}; // The caller is itself such an action, and may finish.
+            }
             return () -> {
                 try {
                     Runtime.getRuntime().removeShutdownHook(hook);

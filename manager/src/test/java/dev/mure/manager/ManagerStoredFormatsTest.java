@@ -20,6 +20,7 @@ import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
@@ -38,6 +39,7 @@ import dev.mure.v1.DomainSettings;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Event;
+import dev.mure.v1.FailureHistory;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
@@ -50,6 +52,7 @@ import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Notification;
 import dev.mure.v1.PushedImage;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RolledBackService;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
 import dev.mure.v1.SnapshotRecord;
@@ -57,6 +60,7 @@ import dev.mure.v1.Stack;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
+import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeMove;
 import java.io.IOException;
@@ -376,6 +380,36 @@ class ManagerStoredFormatsTest {
         assertThat(saved.revision(web, 4).orElseThrow().getFailedRequests()).startsWith("revision 4 failed ");
         assertThat(saved.rollout(web).orElseThrow().getWatch().getDownDependency()).isEqualTo("shop_db");
         assertThat(saved.records()).allSatisfy(record -> assertThat(UnknownFields.findFirst("it", record)).isEmpty());
+    }
+
+    @Test
+    void readsABackupOfLevel17() throws Exception {
+        ClusterState saved = readBackup("level-17.mure");
+        Cluster cluster = saved.cluster().orElseThrow();
+        FailureHistory failures = TaskFailures.of(saved, saved.serviceByName("crash").orElseThrow().getId());
+
+        assertThat(saved.featureLevel()).isEqualTo(17);
+        assertThat(cluster.getLogLimits().getMaxBytes()).isEqualTo(100 << 20);
+        assertThat(cluster.getLogLimits().getMaxAge().getSeconds()).isEqualTo(48 * 3600);
+        assertThat(cluster.getRolledBackServicesList()).map(RolledBackService::getName).containsExactly("shop_api");
+        assertThat(failures.getRevisions(0).getCount()).isEqualTo(3);
+        assertThat(failures.getRecent().getAll().getRecurring()).isTrue();
+        assertThat(DomainText.format(saved.serviceByName("web").orElseThrow().getEndpoint().getDomains(0))).isEqualTo(
+                "shop.test/api:80,tls=off,allow=10.0.0.0/8,allow=fd00::/8,compress,strip-path,\"header=Vary: A, B\"");
+        assertThat(saved.records()).allSatisfy(record -> assertThat(UnknownFields.findFirst("it", record)).isEmpty());
+    }
+
+    @Test
+    void readsShutdownsAndDiskFaults() throws Exception {
+        try (InputStream node = resource("disk-fault.description");
+                InputStream problem = resource("from-shutdown.problem")) {
+            NodeDescription description = NodeDescription.parseFrom(node);
+
+            assertThat(description.getShuttingDown()).isTrue();
+            assertThat(description.getConditions(0).getDiskFault()).isEqualTo(HostCondition.DiskFault.newBuilder()
+                    .setDirectory("/var/lib/docker").setDevice("/dev/sdb1").setError("Read-only file system").build());
+            assertThat(TrackedProblem.parseFrom(problem).getFromShutdown()).isTrue();
+        }
     }
 
     @Test

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning;
 
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
@@ -45,7 +45,7 @@ public final class Eviction {
      * elsewhere, or would leave its data or its work behind.
      */
     public static boolean isMovable(ClusterState state, Task task) {
-        return task.getOnlyNodeId().isEmpty() && !LocalVolumes.hasPersistentData(state, task)
+        return task.getOnlyNodeId().isEmpty() && !PersistentData.isUsedBy(state, task)
                 && state.service(task.getServiceId()).filter(service -> service.hasReplicated() && !service.hasJob())
                         .isPresent();
     }

@@ -306,7 +306,11 @@ public final class Scenario {
 
     /** Has the program of a slot's newest task exit with an error. */
     public Scenario crash(int slot, ErrorReason.Code code) {
-        return commit(nodes.observation(newest(slot), TaskState.TASK_STATE_FAILED,
+        return crash(newest(slot), code);
+    }
+
+    public Scenario crash(Task task, ErrorReason.Code code) {
+        return commit(nodes.observation(task, TaskState.TASK_STATE_FAILED,
                 status -> status.setFailure(FailureKind.FAILURE_KIND_APPLICATION).setError("task: non-zero exit (137)")
                         .setContainer(ContainerStatus.newBuilder().setStarted(true).setExitCode(137))
                         .setErrorReason(ErrorReason.newBuilder().setCode(code))));

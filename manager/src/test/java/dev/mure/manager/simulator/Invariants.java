@@ -8,9 +8,9 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -272,7 +272,7 @@ final class Invariants {
     }
 
     private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {
-        boolean retainedForData = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
+        boolean retainedForData = EffectiveTaskState.isLost(before, old) && PersistentData.isUsedBy(before, old)
                 && after.node(old.getNodeId()).isPresent();
         assertThat(!retainedForData
                 && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
@@ -390,7 +390,7 @@ final class Invariants {
         Map<SlotId, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {
             Task task = container.task;
-            if (container.isAlive() && LocalVolumes.hasPersistentData(container.spec)) {
+            if (container.isAlive() && PersistentData.isUsedBy(container.spec)) {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;
                 String other = alive.put(new SlotId(task.getServiceId(), slot), task.getId());
                 assertThat(other == null || startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))

@@ -10,8 +10,8 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -75,7 +75,7 @@ final class Quiescence {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
                     .allMatch(task -> EffectiveTaskState.isLost(state, task)
-                            && LocalVolumes.hasPersistentData(state, task))) {
+                            && PersistentData.isUsedBy(state, task))) {
                 continue; // Its task may still be running on its data, on the node that stays down.
             }
             if (service.getRemoved()) {

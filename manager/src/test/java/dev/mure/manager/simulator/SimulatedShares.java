@@ -6,7 +6,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.judging.Judges;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
@@ -158,7 +158,7 @@ final class SimulatedShares {
                         && after.tasksOfSlot(service.getId(), task.getSlot()).stream()
                                 .filter(TaskStates::isDesired).allMatch(current::isUpToDate)
                         && !isPredecessorServing(after, task));
-        boolean hasData = LocalVolumes.hasPersistentData(after.currentRevision(service).orElseThrow().getTask());
+        boolean hasData = PersistentData.isUsedBy(after.currentRevision(service).orElseThrow().getTask());
         boolean moved = oldTasks.stream().anyMatch(task -> SimulatedMoves.stopping(after, task).isPresent());
         assertThat(allReplaced && !hasData && !moved)
                 .as("the last old task of %s stops during a share stage", service.getId())

@@ -37,6 +37,8 @@ final class EnvironmentReference {
                     new Entry("MURE_HTTP_ADDR", "Address or interface on which an agent serves domains. Default: all."),
                     new Entry("MURE_HTTP_PORT", "An agent's port for HTTP to domains. Default: 80."),
                     new Entry("MURE_HTTPS_PORT", "An agent's port for HTTPS to domains. Default: 443."),
+                    new Entry("MURE_HANDOVER_TIMEOUT",
+                            "How long a shutdown of the machine waits for its tasks to move; 0 moves none. Default: 1m."),
                     new Entry("MURE_KEEP_CONNECTIONS",
                             "How long connections to published ports stay open after their agent is stopped."
                                     + " Default: 1h with the packages, else 3s."),

@@ -118,8 +118,9 @@ class ImageCommandsTest extends TestWithManager {
 
         assertThat(run("image", "push", "app").exitCode()).isEqualTo(ExitCode.OK);
 
-        assertThat(received.get(digest(APP)).size()).isLessThan(APP.length() / 100);
-        assertThat(new GZIPInputStream(received.get(digest(APP)).newInput())).hasContent(APP);
+        ByteString layer = received.getOrDefault(digest(APP), ByteString.EMPTY);
+        assertThat(layer.size()).isLessThan(APP.length() / 100);
+        assertThat(new GZIPInputStream(layer.newInput())).hasContent(APP);
     }
 
     @Test

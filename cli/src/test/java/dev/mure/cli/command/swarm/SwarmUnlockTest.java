@@ -109,7 +109,7 @@ class SwarmUnlockTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err())
                 .startsWith("mure: nothing to change: give --autolock, --cert-expiry, --host-access,"
-                        + " --prune-images-after,");
+                        + " --log-retention,");
         assertThat(manager.requests()).isEmpty();
     }
 }

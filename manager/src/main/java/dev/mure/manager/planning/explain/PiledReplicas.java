@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import com.google.common.base.Suppliers;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.RolloutStates;
@@ -19,7 +18,7 @@ import dev.mure.v1.Urgency;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the services whose replicas all run on one node, although replacing them would spread them. */
 final class PiledReplicas {
@@ -29,12 +28,12 @@ final class PiledReplicas {
 
     private final ClusterState state;
     private final long nowMillis;
-    private final Supplier<Function<Task, Optional<Node>>> scheduler;
+    /** Created on first use, because it visits every node. */
+    private @Nullable Function<Task, Optional<Node>> scheduler;
 
     PiledReplicas(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        scheduler = Suppliers.memoize(() -> Scheduler.bestNodes(state, nowMillis));
     }
 
     Optional<Cause> of(Service service) {
@@ -51,7 +50,10 @@ final class PiledReplicas {
         }
         Task replacement = NewTask.heldBack(() -> "", new SlotId(service.getId(), task.getSlot()),
                 service.getRevision(), Optional.of(task)).build();
-        return scheduler.get().apply(replacement)
+        if (scheduler == null) {
+            scheduler = Scheduler.bestNodes(state, nowMillis);
+        }
+        return scheduler.apply(replacement)
                 .filter(node -> !node.getId().equals(task.getNodeId()) && isSettled(node))
                 .map(node -> new Cause(ProblemKind.REPLICAS_NOT_SPREAD, Urgency.URGENCY_WAITS,
                         "all " + slots.steadyCount() + " replicas run on " + Advice.nodeName(state, task)

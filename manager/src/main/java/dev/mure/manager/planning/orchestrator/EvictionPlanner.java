@@ -16,9 +16,9 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.DataLocator;
-import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
@@ -261,7 +261,7 @@ final class EvictionPlanner implements Planner {
             return switch (service.getUpdate().getOrder()) {
                 case START_FIRST -> true;
                 case AUTO -> state.currentRevision(service)
-                        .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
+                        .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
                         .isEmpty();
                 case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> false;
             };

@@ -8,7 +8,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
@@ -72,7 +72,7 @@ final class ReaperPlanner implements Planner {
     private static boolean isGone(ClusterState state, Task task) {
         return EffectiveTaskState.isReleased(state, task) && !ScheduledRuns.blocksNextRun(state, task)
                 && !(EffectiveTaskState.isLost(state, task) && state.node(task.getNodeId()).isPresent()
-                        && LocalVolumes.hasPersistentData(state, task));
+                        && PersistentData.isUsedBy(state, task));
     }
 
     /**

@@ -6,7 +6,7 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Task;
@@ -76,7 +76,7 @@ final class RestartPlanner implements Planner {
     private static boolean mayResume(ClusterState state, Slot slot, Task task, boolean slotHeld) {
         return EffectiveTaskState.isLost(state, task) && !EffectiveTaskState.isOnLeavingNode(state, task)
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && (slotHeld || (slot.desiredTasks().size() == 1 && LocalVolumes.hasPersistentData(state, task)))
+                && (slotHeld || (slot.desiredTasks().size() == 1 && PersistentData.isUsedBy(state, task)))
                 && slot.otherTasks(task).stream().noneMatch(other -> EffectiveTaskState.mayBeRunning(state, other));
     }
 }

@@ -4,7 +4,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.judging.Verdicts;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
@@ -53,7 +53,7 @@ final class ShareStages implements Stages {
     /** Two tasks share their data only on request. */
     private boolean mayOverlap() {
         return policy.config().getOrder() == Order.START_FIRST || state.currentRevision(service)
-                .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
+                .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
                 .isEmpty();
     }
 

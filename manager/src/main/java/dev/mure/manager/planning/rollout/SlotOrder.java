@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -48,7 +49,7 @@ final class SlotOrder {
 
     private Optional<String> stopFirstReason(SlotTransition transition) {
         Optional<Revision> revision = state.currentRevision(service);
-        if (revision.filter(next -> LocalVolumes.hasPersistentData(next.getTask())).isPresent()) {
+        if (revision.filter(next -> PersistentData.isUsedBy(next.getTask())).isPresent()) {
             boolean hasVolume = LocalVolumes.hasNamedVolume(revision.get().getTask());
             return Optional.of("two tasks would write to its " + (hasVolume ? "volume" : "directory"));
         }

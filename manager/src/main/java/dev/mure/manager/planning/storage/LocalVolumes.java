@@ -80,24 +80,6 @@ public final class LocalVolumes {
         return namedMounts(spec).findAny().isPresent();
     }
 
-    /**
-     * True if a task may write to storage that outlives it: a named volume or a directory on its node. Such a task
-     * should not run alongside its successor.
-     */
-    public static boolean hasPersistentData(TaskSpec spec) {
-        return hasNamedVolume(spec) || spec.getContainer()
-                .getMountsList()
-                .stream()
-                .anyMatch(mount -> mount.getType() == Mount.Type.BIND && !mount.getReadOnly());
-    }
-
-    /** Like {@link #hasPersistentData(TaskSpec)}, for an existing task. */
-    public static boolean hasPersistentData(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> hasPersistentData(revision.getTask()))
-                .isPresent();
-    }
-
     /** True if the spec mounts the given volume. */
     public static boolean uses(TaskSpec spec, String volume) {
         return namedMounts(spec).anyMatch(mount -> mount.getSource().equals(volume));

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -47,18 +48,18 @@ public final class RemovalFence {
     /** True if the first task of a new slot must go through the start gate instead of starting immediately. */
     public boolean mayBlock(Service service) {
         return state.currentRevision(service)
-                .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
+                .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
                 .isPresent() && !fencingServices().isEmpty();
     }
 
     private boolean mayBlock(Task task) {
-        return LocalVolumes.hasPersistentData(state, task) && !fencingServices().isEmpty();
+        return PersistentData.isUsedBy(state, task) && !fencingServices().isEmpty();
     }
 
     /** Returns the blocker that a held-back task waits for on its node. */
     public Optional<Blocker> blockerOf(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupiesNode(task)
-                && LocalVolumes.hasPersistentData(state, task)
+                && PersistentData.isUsedBy(state, task)
                         ? find(task)
                         : Optional.empty();
     }
@@ -137,7 +138,7 @@ public final class RemovalFence {
         fencingCache = fencingCache.or(() -> Optional.of(state.services().stream()
                 .filter(service -> service.hasOneOff() ? RunData.isExclusive(service) : service.getRemoved())
                 .filter(service -> state.revisionsOf(service.getId()).stream()
-                        .anyMatch(revision -> LocalVolumes.hasPersistentData(revision.getTask())))
+                        .anyMatch(revision -> PersistentData.isUsedBy(revision.getTask())))
                 .toList()));
         return fencingCache.orElseThrow();
     }

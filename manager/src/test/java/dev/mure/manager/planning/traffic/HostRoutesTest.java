@@ -105,7 +105,7 @@ class HostRoutesTest {
     void anAgentWithoutAllowListsGetsAPasswordThatNobodyHas() throws Exception {
         cluster.put("shop", "a.test:1 a.test/admin:1,allow=10.0.0.0/8 b.test,redirect=a.test,allow=::1");
 
-        assertThat(routes().withoutAllowLists().services().get("shop").getDomainsList())
+        assertThat(routes().withoutAllowLists().services().values()).flatMap(Route::getDomainsList)
                 .extracting(domain -> !domain.getBasicAuth().isEmpty(), Domain::getRedirect)
                 .containsExactly(tuple(false, ""), tuple(true, ""), tuple(true, ""));
     }

@@ -65,6 +65,8 @@ final class AgentOptions {
     private static final Pattern INTERFACE_PATTERN = Pattern.compile("[A-Za-z][\\w.@-]{0,14}");
     private static final String EXPECTED_PORT = "a number from 1 to 65535";
     private static final Duration DEFAULT_KEEP_CONNECTIONS = Duration.ofSeconds(3);
+    /** With the agent's own stop, this stays below the 90 s after which systemd kills a service. */
+    static final Duration MAX_HANDOVER_TIMEOUT = Duration.ofMinutes(1);
     private static final String TCP_SCHEME = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
@@ -235,12 +237,12 @@ final class AgentOptions {
     /** Returns how long a shutdown of the machine may be delayed; zero if nothing is handed over. */
     Duration handoverTimeout() {
         return setting("--handover-timeout", handoverTimeout, "MURE_HANDOVER_TIMEOUT", "a duration from 0 to 1m",
-                AgentOptions::parseHandoverTimeout).orElse(ShutdownHandover.MAX_TIMEOUT);
+                AgentOptions::parseHandoverTimeout).orElse(MAX_HANDOVER_TIMEOUT);
     }
 
     private static Duration parseHandoverTimeout(String text) {
         Duration timeout = GoDuration.parse(text);
-        if (timeout.isNegative() || timeout.compareTo(ShutdownHandover.MAX_TIMEOUT) > 0) {
+        if (timeout.isNegative() || timeout.compareTo(MAX_HANDOVER_TIMEOUT) > 0) {
             throw new IllegalArgumentException();
         }
         return timeout;

@@ -18,8 +18,6 @@ final class ShutdownHandover {
 
     private static final Logger log = LoggerFactory.getLogger(ShutdownHandover.class);
 
-    /** With the agent's own stop, this stays below the 90 s after which systemd kills a service. */
-    static final Duration MAX_TIMEOUT = Duration.ofMinutes(1);
     /** Load balancers need a few failed health checks to take the node out. */
     private static final Duration HEALTH_CHECK_DELAY = Duration.ofSeconds(10);
     /** Allows for the election of another leader. */

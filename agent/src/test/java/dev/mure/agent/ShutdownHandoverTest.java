@@ -29,7 +29,7 @@ class ShutdownHandoverTest {
     void waitsUntilTheTasksHaveLeft() throws InterruptedException {
         ShutdownHandover handover = withResponses(POSSIBLE, POSSIBLE, remaining(1), remaining(0));
 
-        handover.run(ShutdownHandover.MAX_TIMEOUT);
+        handover.run(AgentOptions.MAX_HANDOVER_TIMEOUT);
 
         assertThat(handover.isAnnounced()).isTrue();
         assertThat(calls).hasValue(4);
@@ -42,7 +42,7 @@ class ShutdownHandoverTest {
             throw new IOException("no quorum");
         });
         for (ShutdownHandover handover : List.of(withResponses(Handover.getDefaultInstance()), withoutQuorum)) {
-            handover.run(ShutdownHandover.MAX_TIMEOUT);
+            handover.run(AgentOptions.MAX_HANDOVER_TIMEOUT);
             assertThat(handover.isAnnounced()).isFalse();
         }
         assertThat(calls).hasValue(2);

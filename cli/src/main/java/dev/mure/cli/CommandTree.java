@@ -77,10 +77,9 @@ final class CommandTree {
         spec.addOption(OptionSpec.builder("-H", "--host").type(List.class).auxiliaryTypes(String.class).arity("1")
                 .paramLabel("ADDRESS")
                 .description(
-                        "Manager to connect to: unix://PATH, ssh://USER@HOST or tcp://HOST:PORT."
-                                + " Multiple addresses, repeated or"
-                                + " comma-separated, are tried in order. Default: $MURE_HOST, else the current context,"
-                                + " else the socket in the data directory.")
+                        "Manager to connect to: unix://PATH, ssh://USER@HOST or tcp://HOST:PORT. Multiple addresses,"
+                                + " repeated or comma-separated, are tried in order. Default: $MURE_HOST, else the"
+                                + " current context, else the socket in the data directory.")
                 .build());
         spec.addOption(OptionSpec.builder("-c", "--context").type(String.class).arity("1").paramLabel("NAME")
                 .description(

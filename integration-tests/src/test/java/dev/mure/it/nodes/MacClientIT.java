@@ -28,7 +28,8 @@ class MacClientIT {
         installation = home.resolve("mure");
         Path original = Distribution.ofThisBuild().launcher().resolve("../..");
         SystemCommand
-                .run(List.of("rsync", "-a", "--exclude=*.aot", original.normalize() + "/", installation.toString()));
+                .run(List.of("rsync", "-a", "--exclude=*.aot", "--exclude=/runtime", original.normalize() + "/",
+                        installation.toString()));
         Files.setPosixFilePermissions(Files.writeString(home.resolve("uname"), "#!/bin/sh\necho Darwin\n"),
                 PosixFilePermissions.fromString("rwx------"));
     }

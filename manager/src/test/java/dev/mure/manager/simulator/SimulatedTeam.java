@@ -11,13 +11,16 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.StackView;
 import dev.mure.v1.UpdateConfig.FailureAction;
 import dev.mure.v1.Urgency;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /** Does in random order what a team does to its stack in a month, and repairs the site by following explanations. */
 final class SimulatedTeam {
 
     private static final int ACTIONS = 14;
+    /** Per service. With a new build and a new password, any of the three other combinations may be the right one. */
     private static final int MAX_REPAIR_STEPS = 3;
     private static final int CHECK_INTERVAL_SECONDS = 5;
     /** Long enough for a verdict and the rollback that follows it. */
@@ -171,7 +174,8 @@ final class SimulatedTeam {
     private void repairIfDown() {
         setTraffic(1);
         settle();
-        for (int step = 0; site.isDown() && oracle.hasWorkingRelease(simulation.log().state()); step++) {
+        Map<String, Integer> steps = new HashMap<>();
+        while (site.isDown() && oracle.hasWorkingRelease(simulation.log().state())) {
             ClusterState state = simulation.log().state();
             String down = site.runningDatabase(state).isPresent() ? SimulatedSite.WEB : SimulatedSite.DB;
             List<Explanation> problems = new Explanations(state, simulation.log().clock(), ManagerObservations.HEALTHY)
@@ -180,7 +184,8 @@ final class SimulatedTeam {
                     "rule 4: explain finds nothing broken", problems);
             Explanation first = problems.getFirst();
             oracle.log("explain: " + first.getSummary() + "; " + first.getStep() + ": " + first.getCommand());
-            TeamOracle.check(step < MAX_REPAIR_STEPS, "rule 4: three steps do not repair the site", first);
+            TeamOracle.check(steps.merge(down, 1, Integer::sum) <= MAX_REPAIR_STEPS,
+                    "rule 4: three steps do not repair the service", first);
             SimulatedSite.Release before = currentRelease();
             TeamOracle.check(commands.type(first.getCommand()), "rule 4: the advice repairs nothing", first);
             pass(1);

@@ -90,6 +90,11 @@ final class TeamOracle {
         command.run();
         rollingBackService = false;
         targetChosen = stackTargetChosen;
+        ClusterState state = simulation.log().state();
+        if (passwordBeforeDeployment.isEmpty() && StackDecisions.isAnyInProgress(state)) {
+            // The team has undone its rotation, perhaps before the deployment has reached the service.
+            passwordBeforeDeployment = SimulatedSite.currentRelease(state).map(SimulatedSite.Release::password);
+        }
     }
 
     void duringRotation(Runnable command) {

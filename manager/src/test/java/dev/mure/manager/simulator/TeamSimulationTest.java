@@ -11,6 +11,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Simulates what teams do to a stack. {@code -Dmure.sim.teams=N} sets the number of histories, and {@code
@@ -43,10 +45,14 @@ class TeamSimulationTest {
                 .isEmpty();
     }
 
-    /** A broken build and a rotation arrive while the database's node is drained. */
-    @Test
-    void adviceRepairsThreeFaultsAtOnce() {
-        assertThat(run(828_410_251, false)).isEmpty();
+    @ParameterizedTest(name = "{1}")
+    @CsvSource(delimiter = '|', textBlock = """
+            828410251 | a broken build and a rotation arrive while the node of the database is drained
+            731552494 | the same, after the old password has served well
+            5510      | a rotation is undone by hand during a deployment that then fails
+            """)
+    void rareHistoriesAreSafe(long seed, String description) {
+        assertThat(run(seed, false)).as(description).isEmpty();
     }
 
     private static Optional<Violation> run(long seed, boolean traced) {

@@ -9,6 +9,7 @@ import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
+import dev.mure.v1.LogRange;
 import dev.mure.v1.SavedLog;
 import java.io.EOFException;
 import java.io.IOException;
@@ -62,6 +63,10 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
 
     boolean isCompressed() {
         return path.toString().endsWith(SUFFIX);
+    }
+
+    boolean endsBefore(LogRange range) {
+        return savedAt.isBefore(ProtoTime.toInstant(range.getSince()));
     }
 
     /** Reads the lines after the part's position. Skips blocks without its text, but leaves all else to the caller. */

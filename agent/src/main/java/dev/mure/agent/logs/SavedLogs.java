@@ -12,6 +12,7 @@ import dev.mure.v1.Assignment;
 import dev.mure.v1.ListSavedLogs;
 import dev.mure.v1.LogGap;
 import dev.mure.v1.LogLimits;
+import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.SavedLog;
@@ -303,7 +304,7 @@ public final class SavedLogs implements AutoCloseable {
         SavedLogsListed.Builder listed = SavedLogsListed.newBuilder();
         for (SavedLogFile file : filesByTask.values()) {
             SavedLog header = file.header();
-            boolean inRange = header.hasFirstLineAt() && !file.savedAt().isBefore(since) && !(range.hasUntil()
+            boolean inRange = header.hasFirstLineAt() && !file.endsBefore(range) && !(range.hasUntil()
                     && ProtoTime.toInstant(header.getFirstLineAt()).isAfter(ProtoTime.toInstant(range.getUntil())));
             if (inRange && services.contains(header.getServiceId())
                     && (query.getRevision() == 0 || query.getRevision() == header.getRevision())) {
@@ -324,6 +325,10 @@ public final class SavedLogs implements AutoCloseable {
         SavedLogFile file = filesByTask.get(taskId);
         if (file == null) {
             throw new IOException("its log is no longer saved");
+        }
+        if (file.endsBefore(part.getRange())) {
+            sink.accept(LogLines.newBuilder().setCaughtUp(part.getAfter()).build());
+            return;
         }
         LogSearch.ofSavedLog(file::read, part, sink);
     }

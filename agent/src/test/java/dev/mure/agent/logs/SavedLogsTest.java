@@ -127,6 +127,14 @@ class SavedLogsTest implements TaskAccess {
                 .setAfter(LogPosition.newBuilder().setAt(second(1)).setNumber(1)))).containsExactly("ü a.ü", "a.ü!");
     }
 
+    @Test
+    void aLogThatEndedBeforeThePeriodIsNotRead() throws Exception {
+        save("web", "t");
+        Files.writeString(state.resolve("task-logs/web.t.gz"), "reading this would fail");
+
+        assertThat(read(range(LogRange.newBuilder().setSince(ProtoTime.toTimestamp(now.plusSeconds(1)))))).isEmpty();
+    }
+
     private SavedLogsListed list(UnaryOperator<ListSavedLogs.Builder> query) {
         return logs.list(query.apply(ListSavedLogs.newBuilder().addServiceIds("web")).build());
     }

@@ -108,7 +108,6 @@ class BackupHistoryIT {
         } catch (AssertionError e) {
             throw new AssertionError(story.toString(), e);
         }
-        System.out.println(story);
     }
 
     private void take(Step step, S3Server s3) throws IOException {

@@ -41,7 +41,7 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
         List<Copy> copies = new ArrayList<>();
         for (RepositorySnapshots repository : repositories) {
             repository.getSnapshotsList().forEach(snapshot -> copies.add(new Copy(repository, snapshot)));
-            // An extraction has more patience than a listing.
+            // An extraction has a longer timeout than a listing.
             if (repository.getTimedOut() && repository.getLocation().hasNewest() && (!foreign || !prefix.isEmpty())) {
                 copies.add(new Copy(repository, repository.getLocation().getNewest()));
             }

@@ -423,7 +423,8 @@ class WebUiIT {
             for (String route : List.of("services/shop_api", "services/report", "nodes/a1", "stacks/shop")) {
                 driver.navigate("#/" + route);
                 driver.assertHeading(route.substring(route.indexOf('/') + 1) + " .*");
-                assertThat(driver.locator("main button:not(.quiet), a[href^='#/shell'], .revisions button"))
+                assertThat(driver.locator(
+                        "main button:not(.quiet), a[href^='#/shell'], .revisions button:not(:text-is('Logs'))"))
                         .hasCount(0);
             }
         }

@@ -41,7 +41,7 @@ class CrashTraceIT {
         ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         MureCli docker = mure.with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));
-        mure.type("mure swarm update --task-history-limit 0").succeeded();
+        mure.type("mure swarm update --task-history-limit 1").succeeded();
         String script = "echo started $RELEASE; if [ $RELEASE = 1 ]; then echo out of cheese >&2; exit 3; fi;"
                 + " trap exit TERM; /bin/busybox sleep 3600 & wait";
         mure.run("service", "create", "--detach", "--no-resolve-image", "--name", "web", "--restart-delay", "1h",

@@ -74,7 +74,8 @@ record FlagKeyReader(FlagKeys section) {
         List<String> texts = new ArrayList<>();
         for (YamlValue item : takesList && !value.isMapping() ? value.items() : List.of(value)) {
             if (item.isMapping()) {
-                throw item.error("expected a value as --" + key.name() + " takes it, not KEY: VALUE");
+                throw item.error("expected a value as --" + key.name() + " takes it, not KEY: VALUE:"
+                        + " put it in quotes if it is one");
             }
             String text = item.text().strip();
             if (item.isUnquoted() && text.matches("[0-9][0-9_]*")) {

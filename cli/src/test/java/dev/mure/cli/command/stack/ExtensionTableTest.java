@@ -185,6 +185,7 @@ class ExtensionTableTest {
             domain: a.test:80                      | domain: unknown key: it belongs under x-mure
             x-mure: {domain: a.test}               | x-mure.domain: invalid value "a.test": expected NAME[/PATH]:PORT
             x-mure: {domain: {name: a.test}}       | x-mure.domain: expected a value as --domain takes it
+            x-mure: {domain: [a.test:80, header=A: b]} | x-mure.domain: expected a value as --domain takes it, not KEY: VALUE: put it in quotes
             x-mure: {health-http: [/a, /b]}        | x-mure.health-http: expected one value, not a list
             x-mure: {health-http: up, health-host: a} | x-mure.health-http: invalid value "up": expected a path
             x-mure: {health-http: /, health-host: a b} | x-mure.health-host: "a b" is not

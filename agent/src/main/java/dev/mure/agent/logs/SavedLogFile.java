@@ -65,8 +65,10 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
         return path.toString().endsWith(SUFFIX);
     }
 
-    boolean endsBefore(LogRange range) {
-        return savedAt.isBefore(ProtoTime.toInstant(range.getSince()));
+    boolean mayHaveLinesIn(LogRange range) {
+        boolean startsAfter = range.hasUntil()
+                && ProtoTime.toInstant(header.getFirstLineAt()).isAfter(ProtoTime.toInstant(range.getUntil()));
+        return header.hasFirstLineAt() && !startsAfter && !savedAt.isBefore(ProtoTime.toInstant(range.getSince()));
     }
 
     /** Reads the lines after the part's position. Skips blocks without its text, but leaves all else to the caller. */

@@ -304,9 +304,7 @@ public final class SavedLogs implements AutoCloseable {
         SavedLogsListed.Builder listed = SavedLogsListed.newBuilder();
         for (SavedLogFile file : filesByTask.values()) {
             SavedLog header = file.header();
-            boolean inRange = header.hasFirstLineAt() && !file.endsBefore(range) && !(range.hasUntil()
-                    && ProtoTime.toInstant(header.getFirstLineAt()).isAfter(ProtoTime.toInstant(range.getUntil())));
-            if (inRange && services.contains(header.getServiceId())
+            if (file.mayHaveLinesIn(range) && services.contains(header.getServiceId())
                     && (query.getRevision() == 0 || query.getRevision() == header.getRevision())) {
                 listed.addLogs(header);
             }
@@ -326,7 +324,7 @@ public final class SavedLogs implements AutoCloseable {
         if (file == null) {
             throw new IOException("its log is no longer saved");
         }
-        if (file.endsBefore(part.getRange())) {
+        if (!file.mayHaveLinesIn(part.getRange())) {
             sink.accept(LogLines.newBuilder().setCaughtUp(part.getAfter()).build());
             return;
         }

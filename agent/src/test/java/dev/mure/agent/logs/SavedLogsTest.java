@@ -128,11 +128,12 @@ class SavedLogsTest implements TaskAccess {
     }
 
     @Test
-    void aLogThatEndedBeforeThePeriodIsNotRead() throws Exception {
+    void aLogOutsideThePeriodIsNotRead() throws Exception {
         save("web", "t");
         Files.writeString(state.resolve("task-logs/web.t.gz"), "reading this would fail");
 
         assertThat(read(range(LogRange.newBuilder().setSince(ProtoTime.toTimestamp(now.plusSeconds(1)))))).isEmpty();
+        assertThat(read(range(LogRange.newBuilder().setUntil(second(0))))).isEmpty();
     }
 
     private SavedLogsListed list(UnaryOperator<ListSavedLogs.Builder> query) {

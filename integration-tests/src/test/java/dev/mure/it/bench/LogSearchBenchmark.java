@@ -68,7 +68,7 @@ final class LogSearchBenchmark implements Benchmark {
         cluster.restore();
         await("the agent has reconnected").atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             assertThat(sessionOf(cluster)).isNotEqualTo(sessionBefore);
-            assertThat(cluster.cli().run("service", "logs", "--since", "1ms", name).err()).isEmpty();
+            assertThat(cluster.cli().run("service", "logs", "--since", "1ms", name + ".1").err()).isEmpty();
         });
         String session = sessionOf(cluster);
         List<String> zgrep = new ArrayList<>(List.of("zgrep", "-F", TEXT));

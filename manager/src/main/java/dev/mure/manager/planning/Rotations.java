@@ -44,9 +44,17 @@ public final class Rotations {
                     && FileReference.in(other.getTask()).toList().containsAll(rotated)) {
                 return kept;
             }
-            failed |= bad && isSame(other, earlier.toBuilder().setTask(kept).build());
+            failed |= isSame(other, earlier.toBuilder().setTask(kept).build())
+                    && (!other.getFailedRequests().isEmpty() || wasRotationUndone(state, service, other));
         }
         return failed ? earlier.getTask() : kept;
+    }
+
+    /** A rollback to another release also rejects a revision, but says nothing against its content. */
+    private static boolean wasRotationUndone(ClusterState state, Service service, Revision revision) {
+        return revision.getRejected() && state.revisionsOf(service.getId()).stream()
+                .anyMatch(restored -> restored.getRestoredAfter() >= revision.getNumber()
+                        && !isSame(restored, revision) && isSameRelease(state, service, restored, revision));
     }
 
     /** True if the revision fails with old content with which nothing has served well, so that the newest is better. */

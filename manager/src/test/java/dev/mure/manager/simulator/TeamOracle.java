@@ -8,6 +8,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackView;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
 import java.util.Collection;
 import java.util.HashMap;
@@ -33,6 +34,8 @@ final class TeamOracle {
     private final StringBuilder story = new StringBuilder();
     /** The broken releases that were seen to fail all requests while the database ran. */
     private final Set<SimulatedSite.Release> seenToFail = new HashSet<>();
+    /** Their specs. Mure does not compare versions of a secret, so the same password may get a second chance. */
+    private final Set<TaskSpec> failedSpecs = new HashSet<>();
     private final Set<String> dueMigrations = new HashSet<>();
     private final Set<String> startedMigrations = new HashSet<>();
     /** The revisions that ran with a wrong password, or that the team has left on purpose. */
@@ -169,19 +172,20 @@ final class TeamOracle {
 
     /** Notes the releases that visitors have seen fail, and checks that none of them is stable. */
     void checkFailingReleases() {
+        ClusterState state = simulation.log().state();
         long end = simulation.timeline().now() - NOTICE_MILLIS;
         if (site.databaseDownMillis() < end - 3 * MINUTE_MILLIS) {
             countFailures(end - MINUTE_MILLIS / 2, end).forEach((release, count) -> {
                 if (count >= CLEAR_EVIDENCE) {
                     seenToFail.add(release);
+                    revisions(state).stream().filter(revision -> SimulatedSite.release(state, revision).equals(release))
+                            .forEach(revision -> failedSpecs.add(revision.getTask()));
                 }
             });
         }
-        ClusterState state = simulation.log().state();
         for (Revision revision : revisions(state)) {
-            SimulatedSite.Release release = SimulatedSite.release(state, revision);
-            check(!revision.getStable() || revision.getRejected() || !seenToFail.contains(release),
-                    "rule 2: a failing release is stable", release);
+            check(!revision.getStable() || revision.getRejected() || !failedSpecs.contains(revision.getTask()),
+                    "rule 2: a failing release is stable", SimulatedSite.release(state, revision));
         }
     }
 

@@ -50,6 +50,8 @@ class TeamSimulationTest {
             828410251 | a broken build and a rotation arrive while the node of the database is drained
             731552494 | the same, after the old password has served well
             5510      | a rotation is undone by hand during a deployment that then fails
+            20488     | a rollback to another release rejects the only good revision with the new password
+            20532     | a failing release returns with a new version of the same password
             """)
     void rareHistoriesAreSafe(long seed, String description) {
         assertThat(run(seed, false)).as(description).isEmpty();

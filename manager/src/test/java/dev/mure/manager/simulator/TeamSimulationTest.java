@@ -52,6 +52,7 @@ class TeamSimulationTest {
             5510      | a rotation is undone by hand during a deployment that then fails
             20488     | a rollback to another release rejects the only good revision with the new password
             20532     | a failing release returns with a new version of the same password
+            95898200  | a failing release returns as a new revision, because the password was rotated
             """)
     void rareHistoriesAreSafe(long seed, String description) {
         assertThat(run(seed, false)).as(description).isEmpty();

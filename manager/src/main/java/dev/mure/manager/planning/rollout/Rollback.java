@@ -101,8 +101,11 @@ public final class Rollback {
                 .setTagMoved(CurrentSpec.hasTagMoved(revisions, task, base.getImageDigest()))
                 .clearMeta().clearStable().clearStableAt().clearRejected().clearRestoredAfter().clearFailing()
                 .clearFailedRequests().clearServedWell().clearFailureHistory().build();
-        return revisions.stream().filter(revision -> !revision.getRejected() && CurrentSpec.equal(revision, created))
-                .max(BY_LAST_USE).orElse(created);
+        List<Revision> equal = revisions.stream().filter(revision -> CurrentSpec.equal(revision, created)).toList();
+        // Returning to a rejected revision under a new number does not redeem it.
+        String failure = equal.stream().max(BY_LAST_USE).map(Revision::getFailedRequests).orElse("");
+        return equal.stream().filter(revision -> !revision.getRejected()).max(BY_LAST_USE)
+                .orElse(created.toBuilder().setFailedRequests(failure).build());
     }
 
     /** Returns the target of a manual rollback that names no revision. */

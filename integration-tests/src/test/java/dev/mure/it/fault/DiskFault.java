@@ -42,9 +42,19 @@ enum DiskFault {
     IO_ERRORS {
         @Override
         void inject(ClusterHarness cluster, ManagerNode manager) {
+            // Paused, so that the disk fails in the step that the caller has seen, not in a later one.
+            manager.process().pause();
             cluster.fileSystem(manager.name()).fail();
-            assertThat(manager.process().awaitExit()).as("exit code with a failing disk").isNotZero();
-            cluster.fileSystem(manager.name()).remount();
+            manager.process().resume();
+            try {
+                assertThat(manager.process().awaitExit()).as("exit code with a failing disk").isNotZero();
+            } finally {
+                // Otherwise every later test of the class would wait for its timeout.
+                if (manager.process().isAlive()) {
+                    manager.kill();
+                }
+                cluster.fileSystem(manager.name()).remount();
+            }
             manager.process().start();
         }
     },

@@ -17,6 +17,7 @@ import dev.mure.manager.replication.raft.history.HistoryGate;
 import dev.mure.manager.replication.raft.history.PeerHistories;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.ConnectionCloseNotifier;
+import dev.mure.manager.replication.raft.workarounds.FailedCallNotifier;
 import dev.mure.manager.replication.raft.workarounds.FollowerCommits;
 import dev.mure.manager.replication.raft.workarounds.PeerRpc;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
@@ -110,8 +111,8 @@ public final class RaftMember implements AutoCloseable {
         FollowerCommits followerCommits = new FollowerCommits();
         PeerRpc.configure(properties, parameters, peerTimeouts, followerCommits);
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, new ConnectionCloseNotifier(this::onConnectionClosed,
-                new RecipientCheck(identity.peerId(),
-                        peerTimeouts.recorder(new HistoryGate(histories, environment.services())))));
+                new FailedCallNotifier(this::onPeerCallFailed, new RecipientCheck(identity.peerId(),
+                        peerTimeouts.recorder(new HistoryGate(histories, environment.services()))))));
         environment.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls.config()));
         server = LocalRaftServer.build(RaftPeerId.valueOf(identity.peerId()),
                 RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), initialMembers),
@@ -122,7 +123,7 @@ public final class RaftMember implements AutoCloseable {
         leadership = new LeaderTerms(server, this::openTerm);
         watchdog = new LeaderWatchdog(server, settings.electionTimeoutMax());
         earlyElection = new EarlyElection(server);
-        supervisor = new RaftSupervisor(server, feed, appliedIndex, fatalSignal,
+        supervisor = new RaftSupervisor(server, settings, feed, appliedIndex, fatalSignal,
                 settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
         connections = new PeerConnections(server, histories,
                 () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
@@ -375,6 +376,10 @@ public final class RaftMember implements AutoCloseable {
         earlyElection.onConnectionClosed();
         connections.wakeUp();
         leadership.onConnectionClosed();
+    }
+
+    private void onPeerCallFailed() {
+        supervisor.requestDiskCheck();
     }
 
     private void adoptSnapshot(Duration timeout) throws InterruptedException, ExecutionException, TimeoutException {

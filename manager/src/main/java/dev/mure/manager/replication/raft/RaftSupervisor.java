@@ -1,11 +1,13 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
+import dev.mure.manager.replication.raft.disk.DiskCheck;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-
 import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,11 +24,13 @@ final class RaftSupervisor implements AutoCloseable {
     private static final int MAX_CHECKS_WITHOUT_PROGRESS = 60;
 
     private final LocalRaftServer server;
+    private final RaftSettings settings;
     private final StateFeed feed;
     private final AppliedIndexFile appliedIndex;
     private final FatalErrorSignal fatalSignal;
     private final Duration leaderlessTimeout;
     private final Thread thread;
+    private final AtomicBoolean diskCheckRequested = new AtomicBoolean();
     private long lastApplied = Long.MIN_VALUE;
     private int checksWithoutProgress;
 
@@ -35,9 +39,11 @@ final class RaftSupervisor implements AutoCloseable {
      *
      * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
      */
-    RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile appliedIndex, FatalErrorSignal fatalSignal,
+    RaftSupervisor(LocalRaftServer server, RaftSettings settings, StateFeed feed, AppliedIndexFile appliedIndex,
+            FatalErrorSignal fatalSignal,
             Duration leaderlessTimeout) {
         this.server = server;
+        this.settings = settings;
         this.feed = feed;
         this.appliedIndex = appliedIndex;
         this.fatalSignal = fatalSignal;
@@ -48,6 +54,11 @@ final class RaftSupervisor implements AutoCloseable {
 
     void start() {
         thread.start();
+    }
+
+    /** Makes the next check test the disk too. Thread-safe; never blocks. */
+    void requestDiskCheck() {
+        diskCheckRequested.set(true);
     }
 
     private void watch() {
@@ -66,6 +77,9 @@ final class RaftSupervisor implements AutoCloseable {
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
             fatalSignal.raise(FatalReason.Kind.CLOSED, "Ratis has closed its server (" + state + ")");
         }
+        if (diskCheckRequested.getAndSet(false)) {
+            checkDisk();
+        }
         appliedIndex.onFlushed(server.flushIndex());
         try {
             server.campaignIfLeaderless(leaderlessTimeout);
@@ -81,6 +95,14 @@ final class RaftSupervisor implements AutoCloseable {
                     "log index " + server.commitIndex() + " is committed, but nothing was applied after "
                             + applied + " for " + POLL_INTERVAL.multipliedBy(MAX_CHECKS_WITHOUT_PROGRESS).toSeconds()
                             + " s");
+        }
+    }
+
+    private void checkDisk() {
+        try {
+            DiskCheck.run(settings);
+        } catch (IOException e) {
+            fatalSignal.raise(FatalReason.Kind.LOG_FAILED, "a snapshot or a vote can't be written: " + e);
         }
     }
 

@@ -39,6 +39,8 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     private final AtomicInteger appendCount = new AtomicInteger();
     private final Map<String, CountDownLatch> held = new ConcurrentHashMap<>();
     private final Map<Link, AppendEntriesRequestProto> firstAppends = new ConcurrentHashMap<>();
+    private final AtomicInteger snapshotTransfers = new AtomicInteger();
+    private volatile boolean rejectsSnapshots;
     private volatile long bytesPerSecond = Long.MAX_VALUE;
     private volatile Runnable beforeLastSnapshotChunk = () -> {};
     private volatile Consumer<AppendEntriesRequestProto> beforeAppend = append -> {};
@@ -50,6 +52,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
 
     public void heal() {
         isolated.clear();
+        rejectsSnapshots = false;
     }
 
     /** Breaks the member's append stream on every n-th message that carries entries. */
@@ -69,6 +72,16 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     /** Delivers the entries that were held back. */
     public void release(String peerId) {
         Optional.ofNullable(held.remove(peerId)).ifPresent(CountDownLatch::countDown);
+    }
+
+    /** Fails every snapshot transfer until {@link #heal} is called. */
+    public void rejectSnapshots() {
+        rejectsSnapshots = true;
+    }
+
+    /** Returns the number of snapshot transfers that have begun, including the blocked ones. */
+    public int snapshotTransfers() {
+        return snapshotTransfers.get();
     }
 
     /** Delays each snapshot chunk as a link of the given rate would. */
@@ -153,6 +166,12 @@ public final class PeerNetwork implements GrpcServices.Customizer {
             awaitRelease(append);
         }
         if (message instanceof InstallSnapshotRequestProto install) {
+            if (install.getSnapshotChunk().getRequestIndex() == 0) {
+                snapshotTransfers.incrementAndGet();
+            }
+            if (rejectsSnapshots) {
+                return false;
+            }
             delayTransfer(install.getSerializedSize());
             if (install.getSnapshotChunk().getDone()) {
                 beforeLastSnapshotChunk.run();

@@ -31,6 +31,9 @@ final class PeerLogAppender extends GrpcLogAppender {
     private final LatchedSignal signal = new LatchedSignal(this);
     private final PeerTimeouts timeouts;
     private final FollowerCommits commits;
+    private final SnapshotRetries snapshotRetries;
+    /** True while the follower needs a snapshot that is not due yet; it then gets only heartbeats. */
+    private volatile boolean snapshotPostponed;
     /** The highest commit index that the follower has been sent and has recorded, or will record. */
     private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
     /** The {@link System#nanoTime} of this appender's first request to the follower; empty before that. */
@@ -45,6 +48,7 @@ final class PeerLogAppender extends GrpcLogAppender {
         super(server, commits.observe(leader, follower), follower);
         this.commits = commits;
         this.timeouts = timeouts;
+        snapshotRetries = new SnapshotRetries(follower);
     }
 
     @Override
@@ -124,7 +128,8 @@ final class PeerLogAppender extends GrpcLogAppender {
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
             throws RaftLogIOException {
         commits.onSnapshotEnded(getFollower());
-        AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+        snapshotRetries.onEnded();
+        AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat || snapshotPostponed);
         if (request != null) {
             // A pure liveness heartbeat, sent while an entry is in flight, carries no commit index.
             sentCommitIndex = Math.max(sentCommitIndex, request.getLeaderCommit());
@@ -170,6 +175,19 @@ final class PeerLogAppender extends GrpcLogAppender {
         return super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
     }
 
+    /** Returns the snapshot to send now; null, as in Ratis, if there is none. */
+    @Override
+    public @Nullable SnapshotInfo shouldInstallSnapshot() {
+        SnapshotInfo needed = super.shouldInstallSnapshot();
+        snapshotPostponed = needed != null && !snapshotRetries.isDue();
+        return snapshotPostponed ? null : needed;
+    }
+
+    @Override
+    public boolean hasAppendEntries() {
+        return !snapshotPostponed && super.hasAppendEntries();
+    }
+
     /**
      * Includes the membership configuration only in the first and the last chunk. Ratis includes it in every chunk, and
      * the follower syncs it to disk each time: with chunks as small as they must be (see {@link RatisProperties}), that
@@ -178,6 +196,7 @@ final class PeerLogAppender extends GrpcLogAppender {
     @Override
     public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(String requestId, SnapshotInfo snapshot) {
         commits.onSnapshotStarted(getFollower());
+        snapshotRetries.onStarted(snapshot.getIndex());
         Iterable<InstallSnapshotRequestProto> chunks = super.newInstallSnapshotRequests(requestId, snapshot);
         return () -> new ChunkIterator(chunks.iterator());
     }

@@ -27,6 +27,7 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
     Path directory;
 
     private volatile CountDownLatch readable = new CountDownLatch(0);
+    private final CountDownLatch reading = new CountDownLatch(1);
     private Optional<SavedLogs> logs = Optional.empty();
 
     @Override
@@ -42,6 +43,7 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
 
     @Override
     public void readLog(ContainerRef container, LogPart part, LogSink sink) throws InterruptedException {
+        reading.countDown();
         readable.await();
     }
 
@@ -67,6 +69,26 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
         awaitState("t", TaskState.TASK_STATE_FAILED);
         readable.countDown();
         await().atMost(TIMEOUT).until(() -> logs.orElseThrow().has("t"));
+    }
+
+    @Test
+    void anUpdateContinuesWhileALogIsBeingSaved() throws Exception {
+        readable = new CountDownLatch(1);
+        assignTask(TaskState.TASK_STATE_RUNNING, false, TaskState.TASK_STATE_RUNNING);
+        assignTask(TaskState.TASK_STATE_REMOVE, false, TaskState.TASK_STATE_SHUTDOWN);
+        reading.await();
+
+        // Each successor waits for the stop of a task whose log is not saved yet.
+        registry.apply(changed(successor("second", "t").toBuilder().setServiceId("web").build()));
+        awaitState("second", TaskState.TASK_STATE_RUNNING);
+        registry.apply(changed(successor("third", "second")).toBuilder()
+                .addChanged(assignment("second", TaskState.TASK_STATE_REMOVE).toBuilder().setServiceId("web")).build());
+        awaitState("second", TaskState.TASK_STATE_SHUTDOWN);
+        awaitState("third", TaskState.TASK_STATE_RUNNING);
+
+        assertThat(logs.orElseThrow().has("t")).isFalse();
+        readable.countDown();
+        await().atMost(TIMEOUT).until(() -> logs.orElseThrow().has("t") && logs.orElseThrow().has("second"));
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
+import dev.mure.it.browser.RunningUi;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.CliResult;
@@ -16,6 +17,10 @@ import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,6 +135,23 @@ class SshIT {
 
         assertThat(countInLog("Accepted publickey")).isEqualTo(4);
         await("every session has ended").atMost(TIMEOUT).until(() -> sshd.descendants().findAny().isEmpty());
+    }
+
+    @Test
+    void theUiAnswersAllCallsWithOneLogin() throws Exception {
+        try (RunningUi ui = RunningUi.start(cli(address(cluster.awaitLeader())));
+                HttpClient http = HttpClient.newHttpClient()) {
+            List<String> originAndKey = List.of(ui.address().split("/#key=", -1));
+            HttpRequest listNodes = HttpRequest
+                    .newBuilder(URI.create(originAndKey.getFirst() + "/mure.v1.Control/ListNodes"))
+                    .header("Origin", originAndKey.getFirst()).header("Mure-Key", originAndKey.getLast())
+                    .header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString("{}")).build();
+
+            for (int call = 0; call < 3; call++) {
+                assertThat(http.send(listNodes, HttpResponse.BodyHandlers.ofString()).body()).contains("\"m1\"");
+            }
+        }
+        assertThat(countInLog("Accepted publickey")).isEqualTo(1);
     }
 
     @Test

@@ -164,9 +164,10 @@ public final class StepEvaluator {
                 RolloutStates.isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
                         || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
         if (rolledBack || pausedByFailure) {
-            return Optional.of(rollout.hasFailure()
-                    ? failed(Kind.FAILED, service, rollout.getFailure())
-                    : new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage()));
+            // A rollback after a missed deadline has an empty failure.
+            return Optional.of(rollout.getFailure().equals(RolloutFailure.getDefaultInstance())
+                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage())
+                    : failed(Kind.FAILED, service, rollout.getFailure()));
         }
         if (RolloutStates.isPaused(rollout)) {
             return Optional.of(new StepStatus(Kind.PAUSED, rollout.getMessage()));

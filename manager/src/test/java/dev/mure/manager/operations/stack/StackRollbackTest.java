@@ -11,6 +11,7 @@ import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RemoveService;
@@ -23,8 +24,11 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -203,5 +207,21 @@ class StackRollbackTest {
         shop.rollBack();
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1");
+    }
+
+    @Test
+    void namesTheMissedDeadlineOfAServiceThatRolledItselfBack() throws RejectedException {
+        UnaryOperator<ServiceSpec.Builder> rollsBack =
+                spec -> spec.setUpdate(UpdateConfig.newBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
+        shop.service("web", "web:1", rollsBack).deploySuccessfully();
+        shop.service("web", "hang:2", rollsBack).deploy();
+        shop.advance(2);
+
+        Rollout update = shop.state().rollout(shop.storedService("web").getId()).orElseThrow();
+        shop.commit(List.of(Mutation.newBuilder()
+                .setPutRollout(update.toBuilder().setProgressDeadlineClockMillis(shop.cluster.now())).build()));
+        shop.runToEnd();
+
+        assertThat(shop.view().getMessage()).startsWith("shop_web: update rolled back without progress for 10m");
     }
 }

@@ -10,6 +10,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.TaskSpec;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public final class Rotations {
 
     /**
      * Returns an earlier revision's task spec with the rotated content that the service has now. Returns it unchanged
-     * if that combination has failed, and nothing has worked with the content.
+     * if only that combination has failed, and nothing has worked with the content.
      */
     public static TaskSpec keep(ClusterState state, Service service, Revision earlier) {
         TaskSpec current = state.currentRevision(service).filter(revision -> !hasDoubtfulContent(state, revision))
@@ -37,17 +38,44 @@ public final class Rotations {
         }
         Set<FileReference> rotated = new HashSet<>(FileReference.in(kept).toList());
         FileReference.in(earlier.getTask()).forEach(rotated::remove);
-        boolean failed = false;
-        for (Revision other : state.revisionsOf(service.getId())) {
-            boolean bad = other.getRejected() || !other.getFailedRequests().isEmpty();
-            if ((other.getServedWell() || (other.getStable() && !bad))
-                    && FileReference.in(other.getTask()).toList().containsAll(rotated)) {
-                return kept;
-            }
-            failed |= isSame(other, earlier.toBuilder().setTask(kept).build())
-                    && (!other.getFailedRequests().isEmpty() || wasRotationUndone(state, service, other));
+        Collection<Revision> revisions = state.revisionsOf(service.getId());
+        List<Revision> withRotated = revisions.stream()
+                .filter(other -> FileReference.in(other.getTask()).toList().containsAll(rotated)).toList();
+        if (withRotated.stream().anyMatch(Rotations::hasWorked)
+                || revisions.stream().anyMatch(other -> isSame(other, earlier) && hasOnlyFailed(other))) {
+            return kept;
         }
-        return failed ? earlier.getTask() : kept;
+        for (Revision other : withRotated) {
+            if (isSame(other, earlier.toBuilder().setTask(kept).build()) && (!other.getFailedRequests().isEmpty()
+                    || (wasRotationUndone(state, service, other)
+                            && !wasRotatedAgain(state, service, other, withRotated)))) {
+                return earlier.getTask();
+            }
+        }
+        return kept;
+    }
+
+    private static boolean hasWorked(Revision revision) {
+        return revision.getServedWell()
+                || (revision.getStable() && !revision.getRejected() && revision.getFailedRequests().isEmpty());
+    }
+
+    private static boolean hasOnlyFailed(Revision revision) {
+        return !revision.getServedWell() && !revision.getFailedRequests().isEmpty();
+    }
+
+    /** True if a later revision got the content by another rotation, rather than with a new release. */
+    private static boolean wasRotatedAgain(ClusterState state, Service service, Revision undone,
+            List<Revision> withContent) {
+        for (Revision later : withContent) {
+            for (Revision before : state.revisionsOf(service.getId())) {
+                if (later.getNumber() > undone.getNumber() && before.getNumber() < later.getNumber()
+                        && !withContent.contains(before) && isSameRelease(state, service, before, later)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** A rollback to another release also rejects a revision, but says nothing against its content. */

@@ -107,6 +107,10 @@ final class SimulatedSite {
         return databaseDownMillis;
     }
 
+    boolean hasServedWith(String password) {
+        return served.stream().anyMatch(release -> release.password().equals(password));
+    }
+
     /** True if no visitor has been served for half a minute. */
     boolean isDown() {
         return simulation.timeline().now() - lastSuccessMillis > MINUTE_MILLIS / 2;

@@ -183,7 +183,9 @@ final class TeamCommands {
         oracle.log(command);
         try {
             List<Mutation> mutations = decision.decide(leader.pending(), leader.clock()).mutations();
-            ifAccepted.run();
+            if (!mutations.isEmpty()) {
+                ifAccepted.run();
+            }
             leader.decideForUser((_, _) -> mutations);
         } catch (RejectedException rejection) {
             oracle.log("  refused: " + rejection.getMessage());

@@ -11,10 +11,8 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -42,8 +40,10 @@ final class TeamOracle {
     private final Set<Long> rightlyRejected = new HashSet<>();
     private final Set<String> supersededBuilds = new HashSet<>();
     private String lastDeployedBuild = "";
-    /** The password that the last deployment found, unless the secret has been updated since. */
-    private Optional<String> passwordBeforeDeployment = Optional.empty();
+    /** The passwords that the last deployment may have found, unless the secret has been updated since. */
+    private final Set<String> passwordsBeforeDeployment = new HashSet<>();
+    /** The passwords that the team has brought back by hand since its last update of the secret. */
+    private final Set<String> restoredPasswords = new HashSet<>();
     private boolean rotating;
     private boolean lastChangeWasRotation;
     private boolean rollingBackService;
@@ -61,9 +61,17 @@ final class TeamOracle {
         simulation.trace().log(() -> "=== " + event);
     }
 
-    /** Returns the team's commands and their effects. */
+    /** Returns the team's commands and their effects, and then what Mure has recorded about the revisions. */
     String story() {
-        return story.toString();
+        StringBuilder text = new StringBuilder(story);
+        ClusterState state = simulation.log().state();
+        for (Revision revision : revisions(state)) {
+            text.append("revision %d, %s:%s%s%s %s%n".formatted(revision.getNumber(),
+                    SimulatedSite.release(state, revision), revision.getStable() ? " stable" : "",
+                    revision.getRejected() ? " rejected" : "", revision.getServedWell() ? " served well" : "",
+                    revision.getFailedRequests()));
+        }
+        return text.toString();
     }
 
     void onDeployment(String build, String migration) {
@@ -73,7 +81,8 @@ final class TeamOracle {
             // A deployment that supersedes another is rolled back together with it.
             supersededBuilds.add(lastDeployedBuild);
         } else {
-            passwordBeforeDeployment = SimulatedSite.currentRelease(state).map(SimulatedSite.Release::password);
+            passwordsBeforeDeployment.clear();
+            SimulatedSite.currentRelease(state).ifPresent(found -> passwordsBeforeDeployment.add(found.password()));
         }
         lastDeployedBuild = build;
         rollbackRequested = false;
@@ -94,15 +103,17 @@ final class TeamOracle {
         rollingBackService = false;
         targetChosen = stackTargetChosen;
         ClusterState state = simulation.log().state();
-        if (passwordBeforeDeployment.isEmpty() && StackDecisions.isAnyInProgress(state)) {
+        SimulatedSite.currentRelease(state).ifPresent(restored -> restoredPasswords.add(restored.password()));
+        if (StackDecisions.isAnyInProgress(state)) {
             // The team has undone its rotation, perhaps before the deployment has reached the service.
-            passwordBeforeDeployment = SimulatedSite.currentRelease(state).map(SimulatedSite.Release::password);
+            SimulatedSite.currentRelease(state).ifPresent(found -> passwordsBeforeDeployment.add(found.password()));
         }
     }
 
     void duringRotation(Runnable command) {
         rotating = true;
-        passwordBeforeDeployment = Optional.empty();
+        restoredPasswords.clear();
+        passwordsBeforeDeployment.clear();
         command.run();
         rotating = false;
     }
@@ -141,8 +152,10 @@ final class TeamOracle {
         boolean undoesRotation = lastChangeWasRotation && !rollbackRequested && next.build().equals(left.build());
         if (!rotating && !rollingBackService && !undoesRotation && left.password().equals(site.acceptedPassword())
                 && rollback) {
-            check(next.password().equals(left.password())
-                    || passwordBeforeDeployment.equals(Optional.of(next.password())),
+            // Until the new password has worked, nothing tells Mure that the team was wrong to undo its rotation.
+            boolean staysUndone = restoredPasswords.contains(next.password()) && !site.hasServedWith(left.password());
+            check(next.password().equals(left.password()) || staysUndone
+                    || passwordsBeforeDeployment.contains(next.password()),
                     "rule 1: a rollback brings back an old password", next);
         }
         if (rollback && !targetChosen && hasWorkingRelease(state)) {
@@ -175,13 +188,14 @@ final class TeamOracle {
         ClusterState state = simulation.log().state();
         long end = simulation.timeline().now() - NOTICE_MILLIS;
         if (site.databaseDownMillis() < end - 3 * MINUTE_MILLIS) {
-            countFailures(end - MINUTE_MILLIS / 2, end).forEach((release, count) -> {
-                if (count >= CLEAR_EVIDENCE) {
-                    seenToFail.add(release);
-                    revisions(state).stream().filter(revision -> SimulatedSite.release(state, revision).equals(release))
-                            .forEach(revision -> failedSpecs.add(revision.getTask()));
+            List<SimulatedSite.Request> failures = failuresBefore(end);
+            for (Revision revision : revisions(state)) {
+                if (failures.stream().filter(request -> request.revision() == revision.getNumber())
+                        .count() >= CLEAR_EVIDENCE) {
+                    seenToFail.add(SimulatedSite.release(state, revision));
+                    failedSpecs.add(revision.getTask());
                 }
-            });
+            }
         }
         for (Revision revision : revisions(state)) {
             check(!revision.getStable() || revision.getRejected() || !failedSpecs.contains(revision.getTask()),
@@ -194,7 +208,7 @@ final class TeamOracle {
         long end = simulation.timeline().now() - 10_000;
         SimulatedSite.Release release = SimulatedSite.currentRelease(simulation.log().state()).orElseThrow();
         boolean failed = site.databaseDownMillis() < end - 3 * MINUTE_MILLIS
-                && countFailures(end - MINUTE_MILLIS / 2, end).getOrDefault(release, 0) >= 5;
+                && failuresBefore(end).stream().filter(request -> request.release().equals(release)).count() >= 5;
         check(!failed || stack.getServicesList().stream().anyMatch(service -> !service.getFailedRequests().isEmpty()),
                 "rule 2: a failing release is reported as a success", release);
     }
@@ -204,15 +218,10 @@ final class TeamOracle {
         check(!seenToFail.contains(release), "rule 2: a failing release is recommended", release);
     }
 
-    private Map<SimulatedSite.Release, Integer> countFailures(long fromMillis, long toMillis) {
-        Map<SimulatedSite.Release, Integer> failures = new HashMap<>();
-        for (SimulatedSite.Request request : site.lastTenMinutes()) {
-            if (request.atMillis() > fromMillis && request.atMillis() <= toMillis
-                    && site.isBroken(request.release().build())) {
-                failures.merge(request.release(), 1, Integer::sum);
-            }
-        }
-        return failures;
+    /** Returns the requests that broken builds got in half a minute. */
+    private List<SimulatedSite.Request> failuresBefore(long endMillis) {
+        return site.lastTenMinutes().stream().filter(request -> request.atMillis() > endMillis - MINUTE_MILLIS / 2
+                && request.atMillis() <= endMillis && site.isBroken(request.release().build())).toList();
     }
 
     static void check(boolean holds, String rule, Object subject) {

@@ -52,6 +52,19 @@ class TeamSimulationTest {
             5510      | a rotation is undone by hand during a deployment that then fails
             20488     | a rollback to another release rejects the only good revision with the new password
             20532     | a failing release returns with a new version of the same password
+            20384     | many failed deployments follow the last good one
+            30008     | a rotation is undone by hand and then repeated
+            30051     | the failing tasks have an older revision that is equal to the current one
+            30088     | a failing revision is equal to one that became stable without requests
+            30096     | the target of a rollback has failed with both passwords
+            100156    | a service begins to roll itself back to another release than its stack does
+            100102    | many revisions without requests follow the last one that served well
+            30578     | a rotation is undone by hand before a deployment reaches the service
+            200892    | a rotation is undone by hand, and only broken builds get the new password
+            201458    | more than ten rotations follow the last good deployment
+            300905    | the only good release has served well, and then failed with the old password
+            301896    | the default target has never served, and is older than a rejected release that has
+            401388    | a restored release had failed during an outage, in tasks that are pruned since
             95898200  | a failing release returns as a new revision, because the password was rotated
             """)
     void rareHistoriesAreSafe(long seed, String description) {

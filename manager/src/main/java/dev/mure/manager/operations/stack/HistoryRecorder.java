@@ -51,7 +51,28 @@ final class HistoryRecorder {
         }
         long number = history.isEmpty() ? 1 : history.getLast().getNumber() + 1;
         history.add(entry(state, number, starting).setMessage(message).build());
-        return history.subList(Math.max(0, history.size() - MAX_DEPLOYMENTS), history.size());
+        return trimmed(state, history);
+    }
+
+    /** Drops the oldest deployments, but not the one in effect or its fallback, however many have failed since. */
+    private static List<StackDeployment> trimmed(ClusterState state, List<StackDeployment> deployments) {
+        StackHistory history = new StackHistory(state, Stack.newBuilder().addAllHistory(deployments).build());
+        List<StackDeployment> completed = history.completed();
+        List<StackDeployment> needed = new ArrayList<>();
+        if (!completed.isEmpty()) {
+            needed.add(completed.getFirst());
+            history.newestUsable(completed.subList(1, completed.size())).ifPresent(needed::add);
+        }
+        int excess = deployments.size() - MAX_DEPLOYMENTS;
+        List<StackDeployment> kept = new ArrayList<>();
+        for (StackDeployment deployment : deployments) {
+            if (excess > 0 && !needed.contains(deployment)) {
+                excess--;
+            } else {
+                kept.add(deployment);
+            }
+        }
+        return kept;
     }
 
     /** Refers to the newest revision of each release, which is retained longest. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Rotations;
 import dev.mure.manager.planning.judging.Dependencies;
@@ -72,7 +73,8 @@ final class FailingDomains {
                     .withAction(Action.Kind.PROMOTE, service);
         }
         String logs = "mure service logs --tail 50 " + service.getName();
-        boolean current = revision.getNumber() == service.getRevision();
+        // Tasks keep their revision if an equal one becomes current.
+        boolean current = CurrentSpec.equal(revision, state.currentRevision(service).orElseThrow());
         Optional<FileReference> outdated = OutdatedFiles.find(state, service)
                 .filter(_ -> current && !failsWithEitherContent(state, service, revision));
         if (outdated.isPresent()) {
@@ -80,8 +82,7 @@ final class FailingDomains {
                     outdated.get().updateCommand());
         }
         Optional<Advice> rollback = rollbackAdvice(state, service).filter(_ -> current);
-        if (rollback.isPresent() && !revision.getServedWell()
-                && ServingRecords.currentFailure(state, service).isPresent()) {
+        if (rollback.isPresent() && !revision.getServedWell() && ServingRecords.isFailing(state, service, revision)) {
             return new Advice(rollback.get().text() + "; '" + logs + "' may show the cause", rollback.get().command(),
                     rollback.get().action());
         }
@@ -102,7 +103,8 @@ final class FailingDomains {
     }
 
     /**
-     * Recommends the default target or, once that has been tried or another release has failed, the last revision that
+     * Recommends the default target or, once that has been tried, another release has failed or a newer one has served
+     * well, the last revision that
      * was seen to serve well. A stack returns to it as a whole, which also keeps rotated secrets.
      */
     static Optional<Advice> rollbackAdvice(ClusterState state, Service service) {
@@ -112,6 +114,8 @@ final class FailingDomains {
                 .anyMatch(other -> !other.equals(current) && !other.getFailedRequests().isEmpty()
                         && other.getNumber() > proven.map(Revision::getNumber).orElse(0L));
         Optional<Revision> byDefault = Rollback.target(state, service).filter(target -> !target.hasFailing());
+        needsProof |= proven.isPresent() && byDefault
+                .filter(target -> !target.getServedWell() && target.getNumber() < proven.get().getNumber()).isPresent();
         Optional<Revision> target = needsProof ? proven.or(() -> byDefault) : byDefault.or(() -> proven);
         if (target.isEmpty()) {
             return Optional.empty();

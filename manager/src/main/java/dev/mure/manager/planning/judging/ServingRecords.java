@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.CurrentSpec;
+
 import dev.mure.manager.planning.Rotations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.RequestCounts;
@@ -29,7 +31,7 @@ public final class ServingRecords {
 
     /**
      * Returns the record of a failure of the revision's release, with any {@linkplain Rotations rotated} content. Empty
-     * if the release has served well with other content.
+     * if the release has served well with other content, or with content that has been replaced since.
      */
     public static Optional<String> failureOfRelease(ClusterState state, Service service, Revision release) {
         Collection<Revision> revisions = state.revisionsOf(service.getId());
@@ -39,7 +41,8 @@ public final class ServingRecords {
         Optional<String> failure = Optional.empty();
         for (Revision revision : revisions) {
             if (Rotations.isSameRelease(state, service, revision, release)) {
-                if (!revision.getFailedRequests().isEmpty()) {
+                boolean outdated = !Rotations.outdated(state, revision.getTask()).isEmpty();
+                if (!revision.getFailedRequests().isEmpty() && !(revision.getServedWell() && outdated)) {
                     failure = Optional.of(revision.getFailedRequests());
                 } else if (revision.getServedWell()) {
                     return Optional.empty();
@@ -51,10 +54,14 @@ public final class ServingRecords {
 
     /** Returns the record of a failure of the current revision, unless it is overruled or the service has no task. */
     public static Optional<String> currentFailure(ClusterState state, Service service) {
-        return state.currentRevision(service)
-                .filter(revision -> !revision.getFailedRequests().isEmpty() && isJudged(state, service, revision)
-                        && FailingRevisions.isInUse(state, service, revision))
+        return state.currentRevision(service).filter(revision -> isFailing(state, service, revision))
                 .map(Revision::getFailedRequests);
+    }
+
+    /** True if the revision is in use, and has a record of a failure that is not overruled. */
+    public static boolean isFailing(ClusterState state, Service service, Revision revision) {
+        return !revision.getFailedRequests().isEmpty() && isJudged(state, service, revision)
+                && FailingRevisions.isInUse(state, service, revision);
     }
 
     /** Returns the record for a new revision: deploying a failing release again does not redeem it. */
@@ -78,6 +85,11 @@ public final class ServingRecords {
         RequestCounts lastMinute = recent.lastMinute();
         if (servesWell(lastMinute) || servesWell(recent.lastTenMinutes())) {
             next.setServedWell(true);
+        }
+        if (!next.getServedWell() && state.currentRevision(service)
+                .filter(current -> !current.getFailedRequests().isEmpty() && CurrentSpec.equal(current, revision))
+                .isPresent()) {
+            next.clearStable(); // It was only never tried with requests.
         }
         if (2 * lastMinute.getErrors() < lastMinute.getRequests() || !isJudged(state, service, revision)) {
             return next.clearFailedRequests().build();
@@ -117,6 +129,10 @@ public final class ServingRecords {
 
     /** An outage that ended before the revision's first task started has caused none of its errors. */
     static boolean hadOutage(ClusterState state, Service service, Revision revision, long windowStartMillis) {
+        if (revision.getServedWell() && revision.getRestoredAfter() > 0) {
+            // It has run before, and those tasks may have been pruned.
+            return Dependencies.downSince(state, service, windowStartMillis).isPresent();
+        }
         long firstStart = state.tasksOfService(service.getId()).stream()
                 .filter(task -> task.getRevision() == revision.getNumber())
                 .mapToLong(task -> task.getStatus().getRunningClockMillis()).filter(millis -> millis > 0).min()

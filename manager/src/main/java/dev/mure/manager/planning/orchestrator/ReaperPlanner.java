@@ -7,6 +7,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -128,10 +129,12 @@ final class ReaperPlanner implements Planner {
                 .reduce((older, newer) -> newer)
                 .ifPresent(stable -> needed.add(stable.getNumber()));
         Rollback.target(state, service).ifPresent(target -> needed.add(target.getNumber()));
+        Rollback.lastServedWell(state, service).ifPresent(proven -> needed.add(proven.getNumber()));
         state.rollout(service.getId()).ifPresent(rollout -> {
             needed.add(rollout.getFromRevision());
             needed.add(rollout.getToRevision());
         });
+        StackHistory.revisionInEffect(state, service).ifPresent(needed::add);
         state.tasksOfService(service.getId()).forEach(task -> needed.add(task.getRevision()));
         revisions.subList(0, revisions.size() - RETAINED_REVISIONS)
                 .stream()

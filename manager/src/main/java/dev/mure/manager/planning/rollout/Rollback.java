@@ -166,7 +166,15 @@ public final class Rollback {
             long nowMillis) {
         ClusterState withTarget = withRevision(state, target, nowMillis);
         List<Mutation> mutations = new ArrayList<>(store(state, target));
-        mutations.addAll(mutations(withTarget, service, start(withTarget, service, target, message, nowMillis)));
+        Rollout.Builder rollout = start(withTarget, service, target, message, nowMillis).toBuilder();
+        // A service's own rollback may aim elsewhere than its stack's. What it had only begun to restore is not at
+        // fault, and must not be rejected.
+        state.rollout(service.getId())
+                .filter(replaced -> replaced.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+                        && replaced.getToRevision() == service.getRevision()
+                        && replaced.getFromRevision() != target.getNumber())
+                .ifPresent(replaced -> rollout.setFromRevision(replaced.getFromRevision()));
+        mutations.addAll(mutations(withTarget, service, rollout.build()));
         return mutations;
     }
 
@@ -216,9 +224,9 @@ public final class Rollback {
     private static List<Mutation> mutations(ClusterState state, Service service, Rollout rollout) {
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(rollout).build());
-        mutations.addAll(RevisionMarks.toMutations(RevisionMarks.impliedBy(state, service, rollout)));
-        mutations.add(
-                Mutation.newBuilder().setPutService(restored(state, service, rollout.getToRevision())).build());
+        Service restored = restored(state, service, rollout.getToRevision());
+        mutations.addAll(RevisionMarks.toMutations(RevisionMarks.impliedBy(state, restored, rollout)));
+        mutations.add(Mutation.newBuilder().setPutService(restored).build());
         return mutations;
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.Rotations;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.ServingRecords;
@@ -8,6 +9,7 @@ import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployedService;
+import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Stack;
@@ -20,6 +22,15 @@ import java.util.Optional;
 
 /** Finds the deployments to which a stack can return. */
 public record StackHistory(ClusterState state, Stack stack) {
+
+    /** Returns the number of the service's revision in the deployment of its stack that is in effect. */
+    public static Optional<Long> revisionInEffect(ClusterState state, Service service) {
+        return StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name))
+                .flatMap(object -> new StackHistory(state, object.getStack()).completed().stream().findFirst())
+                .flatMap(deployment -> deployment.getServicesList().stream()
+                        .filter(deployed -> deployed.getId().equals(service.getId())).findFirst())
+                .map(DeployedService::getRevision);
+    }
 
     public Optional<StackDeployment> find(long number) {
         return stack.getHistoryList().stream().filter(deployment -> deployment.getNumber() == number).findFirst();

@@ -6,6 +6,7 @@ import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.service.RemoveService;
@@ -165,6 +166,36 @@ class StackHistoryTest extends DeployerFixture {
         assertRefused(1, "has no deployment 1: 'mure stack history shop' lists them");
         assertRefused(2, "cannot return to deployment 2: revision 2 of shop_web is no longer retained");
         returnTo(3);
+    }
+
+    @Test
+    void failedDeploymentsDoNotPushOutTheOneInEffectOrItsFallback() throws RejectedException {
+        deploy(1, 2, 3);
+        for (int release = 4; release <= 14; release++) {
+            shop.service("web", "web:3").service("worker", "crash:" + release).deploy();
+            assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        }
+
+        assertThat(history()).hasSize(10).endsWith("7 FAILED", "3 COMPLETED current", "2 COMPLETED");
+        returnTo(2);
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
+    }
+
+    @Test
+    void updatesOfAConfigDoNotPushOutTheRevisionOfTheDeploymentInEffect() throws RejectedException {
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
+        shop.config("conf", "first", "web").deploySuccessfully();
+        for (int update = 1; update <= 12; update++) {
+            shop.decide(FileDecisions.update(shop.nextId(), FileKind.FILE_KIND_CONFIG, "shop_conf",
+                    ByteString.copyFromUtf8("update " + update)));
+            shop.advance(10);
+        }
+        shop.service("web", "web:2").config("conf", "second", "web").deploySuccessfully();
+
+        returnTo(1);
+
+        assertThat(shop.runningImages()).isEqualTo("web=web:1");
+        assertThat(shop.configContent("conf")).isEqualTo("update 12");
     }
 
     @Test

@@ -48,7 +48,7 @@ final class RollingUpdateBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--tasks", "--parallelism", "--runtime", "--rounds", "--warm-up", "--agents");
+        return List.of("--tasks", "--parallelism", "--runtime", "--rounds", "--warm-up", "--agents", "--saved-logs");
     }
 
     @Override
@@ -58,6 +58,7 @@ final class RollingUpdateBenchmark implements Benchmark {
         Rounds rounds = new Rounds(options.number("--warm-up", 5), options.number("--rounds", 5));
         int agents = options.number("--agents", 3);
         String runtime = options.choice("--runtime", "docker", "process");
+        boolean savesLogs = options.choice("--saved-logs", "on", "off").equals("on");
         JsonObject json = new JsonObject();
         json.addProperty("measured",
                 "update of " + tasks + " tasks, parallelism " + parallelism + ", runtime " + runtime
@@ -70,6 +71,9 @@ final class RollingUpdateBenchmark implements Benchmark {
                     ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, agents),
                             new AgentRuntime.Docker(engine.socket()))) {
                 json.addProperty("engine", engine.api().version());
+                if (!savesLogs) {
+                    cluster.cli().run("swarm", "update", "--log-retention", "0").succeeded();
+                }
                 measure(cluster, tasks, parallelism, rounds, Optional.of(engine), json);
             }
         } else {

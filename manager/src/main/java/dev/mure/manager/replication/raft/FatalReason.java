@@ -11,7 +11,7 @@ public record FatalReason(Kind kind, String message) {
     /** The category of a fatal error, with the process exit code. */
     public enum Kind {
         CLOSED(70, "An internal component failed. Restarting may help."),
-        LOG_FAILED(71, "The Raft log could not be written: the disk is full or broken."),
+        LOG_FAILED(71, "The Raft log or a snapshot could not be written: the disk is full or broken."),
         UNSUPPORTED(72, "The log or a snapshot contains data that this version does not support. Upgrade Mure."),
         REMOVED(73, "The other managers removed this one."),
         STUCK(74, "Committed entries have not been applied for a long time."),

@@ -40,8 +40,7 @@ final class RaftSupervisor implements AutoCloseable {
      * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
      */
     RaftSupervisor(LocalRaftServer server, RaftSettings settings, StateFeed feed, AppliedIndexFile appliedIndex,
-            FatalErrorSignal fatalSignal,
-            Duration leaderlessTimeout) {
+            FatalErrorSignal fatalSignal, Duration leaderlessTimeout) {
         this.server = server;
         this.settings = settings;
         this.feed = feed;

@@ -1,12 +1,14 @@
 package dev.mure.manager.replication.raft.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.disk.DiskCheck;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,8 +48,9 @@ class FailedSnapshotTransferTest {
     void aFollowerThatDiesDuringATransferGetsTheNextOneWhenItReturns() throws Exception {
         cluster.network().rejectSnapshots();
         RaftMember leader = leaveBehind();
+        int earlier = cluster.network().snapshotTransfers();
         cluster.network().reconnect(lagging.peerId());
-        TestCluster.awaitTrue("a transfer has begun", () -> cluster.network().snapshotTransfers() > 0);
+        TestCluster.awaitTrue("a transfer has begun", () -> cluster.network().snapshotTransfers() > earlier);
         cluster.network().isolate(lagging.peerId());
         AtomicInteger heartbeats = new AtomicInteger();
         cluster.network().beforeAppend(append -> {
@@ -69,14 +72,16 @@ class FailedSnapshotTransferTest {
     @Test
     void aTransferThatKeepsFailingIsRepeatedLessAndLessOften() throws Exception {
         cluster.network().rejectSnapshots();
-        leaveBehind();
+        long term = leaveBehind().currentTerm();
         int before = cluster.network().snapshotTransfers();
         long startNanos = System.nanoTime();
 
         cluster.network().reconnect(lagging.peerId());
         TestCluster.awaitTrue("four more transfers", () -> cluster.network().snapshotTransfers() >= before + 4);
 
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofMillis(1_500));
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        assumeTrue(cluster.leader().currentTerm() == term, "a new leader starts without a delay");
+        assertThat(elapsed).isGreaterThan(Duration.ofMillis(1_500));
         assertThat(lagging.fatalError()).as("its disk is sound").isNotDone();
         cluster.network().heal();
         cluster.awaitConvergence();
@@ -87,7 +92,9 @@ class FailedSnapshotTransferTest {
     void aFollowerThatCannotStoreTheSnapshotExits() throws Exception {
         leaveBehind();
         RaftSettings settings = cluster.settingsOf(lagging);
-        Files.createFile(lagging.identity().groupDir(settings).resolve("tmp"));
+        Path incoming = lagging.identity().groupDir(settings).resolve("tmp");
+        Directories.deleteTree(incoming);
+        Files.createFile(incoming);
         Files.createDirectory(DiskCheck.path(settings));
 
         cluster.network().heal();

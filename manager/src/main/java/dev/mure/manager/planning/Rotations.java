@@ -45,10 +45,14 @@ public final class Rotations {
                 || revisions.stream().anyMatch(other -> isSame(other, earlier) && hasOnlyFailed(other))) {
             return kept;
         }
+        Revision combination = earlier.toBuilder().setTask(kept).build();
         for (Revision other : withRotated) {
-            if (isSame(other, earlier.toBuilder().setTask(kept).build()) && (!other.getFailedRequests().isEmpty()
-                    || (wasRotationUndone(state, service, other)
-                            && !wasRotatedAgain(state, service, other, withRotated)))) {
+            if (!isSame(other, combination)) {
+                continue;
+            }
+            boolean undone =
+                    wasRotationUndone(state, service, other) && !wasRotatedAgain(state, service, other, withRotated);
+            if (undone || !other.getFailedRequests().isEmpty()) {
                 return earlier.getTask();
             }
         }

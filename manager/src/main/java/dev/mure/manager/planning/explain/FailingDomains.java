@@ -104,8 +104,8 @@ final class FailingDomains {
 
     /**
      * Recommends the default target or, once that has been tried, another release has failed or a newer one has served
-     * well, the last revision that
-     * was seen to serve well. A stack returns to it as a whole, which also keeps rotated secrets.
+     * well, the last revision that was seen to serve well. A stack returns to it as a whole, which also keeps rotated
+     * secrets.
      */
     static Optional<Advice> rollbackAdvice(ClusterState state, Service service) {
         Revision current = state.currentRevision(service).orElseThrow();

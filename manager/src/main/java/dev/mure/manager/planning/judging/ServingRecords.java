@@ -89,7 +89,7 @@ public final class ServingRecords {
         if (!next.getServedWell() && state.currentRevision(service)
                 .filter(current -> !current.getFailedRequests().isEmpty() && CurrentSpec.equal(current, revision))
                 .isPresent()) {
-            next.clearStable(); // It was only never tried with requests.
+            next.clearStable(); // An equal revision that got no requests is no better.
         }
         if (2 * lastMinute.getErrors() < lastMinute.getRequests() || !isJudged(state, service, revision)) {
             return next.clearFailedRequests().build();

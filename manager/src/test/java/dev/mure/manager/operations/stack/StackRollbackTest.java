@@ -11,7 +11,6 @@ import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RemoveService;

@@ -61,9 +61,10 @@ priorities() {
     image priority 1 '["/bin/sh", "/run/show-priority", "task"]'
     on 1 'mure service create --quiet --name priority --constraint node.hostname==n1 --update-monitor 1s \
             --health-cmd "sh /run/show-priority check" --health-interval 1s priority:1
-        mure exec priority sh /run/show-priority exec
-        mure service rm priority'
+        mure exec priority sh /run/show-priority exec'
     assert_unprotected 1 task check exec
+    # Only now, because the removal may kill a health check that has just emptied its file.
+    on 1 'mure service rm priority'
 }
 
 # assert_unprotected NODE NAME...: checks the cgroups and OOM scores that processes wrote to /run/priority-of-NAME.

@@ -83,8 +83,9 @@ class VolumeStreamTest extends VolumeTestBase {
         try (VolumeChannel channel = startDaemon(source, target)) {
             source.apply();
 
+            // The source sees the stream end too, and its report of that may arrive before the close.
             assertThatThrownBy(() -> channel.receiveOutput(OutputStream.nullOutputStream()))
-                    .hasMessage("lost the connection to node source: its agent closed the connection");
+                    .hasMessageContainingAll("node source: ", "its agent closed the connection");
             await().until(() -> !isDaemonRunning());
         }
     }

@@ -20,6 +20,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.manager.state.store.UnsupportedEntryException;
+import dev.mure.node.Deadline;
 import dev.mure.node.Directories;
 import dev.mure.node.DurableFiles;
 import dev.mure.v1.Batch;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -114,6 +116,8 @@ final class ReplicatedState extends BaseStateMachine {
     private final Observer observer;
     /** Held from the moment an incoming snapshot replaces the directory until the snapshot is loaded. */
     private final Semaphore installPermit = new Semaphore(1);
+    /** The thread that has loaded the last incoming snapshot. */
+    private volatile @Nullable Thread loader;
 
     /**
      * Creates the state machine, which Ratis initializes later.
@@ -192,9 +196,20 @@ final class ReplicatedState extends BaseStateMachine {
                 log.warn("Previous snapshot from the leader not loaded within {} s; accepting the next",
                         LOAD_TIMEOUT.toSeconds());
             }
+            Deadline deadline = Deadline.after(LOAD_TIMEOUT);
+            while (isReloading() && !deadline.isExpired()) {
+                Thread.sleep(1);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Ratis marks a load as done only after {@link #reinitialize} has returned, and has no callback for that. */
+    private boolean isReloading() {
+        Thread thread = loader;
+        return thread != null
+                && Arrays.stream(thread.getStackTrace()).anyMatch(frame -> frame.getMethodName().equals("reload"));
     }
 
     private void releaseInstallPermit() {
@@ -224,6 +239,7 @@ final class ReplicatedState extends BaseStateMachine {
             getLifeCycle().transition(LifeCycle.State.STARTING);
             getLifeCycle().transition(LifeCycle.State.RUNNING);
             log.info("Installed the leader's snapshot at {}", installed.position());
+            loader = Thread.currentThread();
             releaseInstallPermit();
         } catch (IOException e) {
             fatalSignal.raise(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());

@@ -30,7 +30,7 @@ final class LogHook implements AutoCloseable {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                if (event.getMessage().contains(message)) {
+                if (event.getFormattedMessage().contains(message)) {
                     action.run();
                 }
             }

@@ -37,7 +37,8 @@ class SecondSnapshotTest {
         try (TestCluster cluster = TestCluster.withFrequentSnapshots(dir).grow(3);
                 LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                         "successfully install the entire snapshot", installed::countDown);
-                LogHook _ = LogHook.when(ReplicatedState.class.getName(), "Installed the leader's snapshot",
+                // Ratis logs this after the state machine has loaded, but before it marks the reload as done.
+                LogHook _ = LogHook.when("org.apache.ratis.server.impl.StateMachineUpdater", "appliedIndex: set",
                         () -> {
                             boolean _ = Uninterruptibles.awaitUninterruptibly(installed, LOAD_STALL);
                         })) {

@@ -2,39 +2,62 @@ package dev.mure.lab;
 
 import dev.mure.lab.internal.Internal;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
+import java.util.ArrayDeque;
 import java.util.HashSet;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 
 /**
- * Allocates unused ports. They are below the ephemeral range, so that the port of a killed process is still free when
- * the process is restarted.
+ * Allocates unused ports. They are below the ephemeral range and the ports that agents give to plain processes, so that
+ * the port of a killed process is still free when the process is restarted.
+ *
+ * <p>A port that nothing listens on may still belong to another lab or test run on this host. So each process takes its
+ * ports from blocks that it has locked, by holding the block's first port for UDP.
  */
 @Internal
 public final class FreePorts {
 
-    private static final int MIN_PORT = 12_000;
-    private static final int MAX_PORT = 30_000;
-    private static final int MAX_ATTEMPTS = 1000;
+    private static final int FIRST_PORT = 10_000;
+    private static final int PORT_COUNT = 10_000;
+    private static final int BLOCK_SIZE = 20;
+    /** Older blocks are unlocked, so that a long test run leaves ports to others. */
+    private static final int MAX_LOCKED_BLOCKS = 25;
 
-    private static final Set<Integer> ALLOCATED = new HashSet<>();
-    private static final Random RANDOM = new Random();
+    private static final Queue<DatagramSocket> LOCKS = new ArrayDeque<>();
+    private static int nextOffset = new Random().nextInt(PORT_COUNT / BLOCK_SIZE) * BLOCK_SIZE;
 
     private FreePorts() {}
 
-    /** Returns a free port that has not been returned before. */
+    /** Returns a free port. It is returned again only after all others have had their turn. */
     public static synchronized int next() {
-        for (int i = 0; i < MAX_ATTEMPTS; i++) {
-            int port = RANDOM.nextInt(MIN_PORT, MAX_PORT);
-            if (!ALLOCATED.contains(port) && isFree(port)) {
-                ALLOCATED.add(port);
+        for (int attempt = 0; attempt < PORT_COUNT; attempt++) {
+            int port = FIRST_PORT + nextOffset;
+            boolean startsBlock = nextOffset % BLOCK_SIZE == 0;
+            int step = startsBlock && !lockBlock(port) ? BLOCK_SIZE : 1;
+            nextOffset = (nextOffset + step) % PORT_COUNT;
+            if (!startsBlock && isFree(port)) {
                 return port;
             }
         }
-        throw new LabFailure("no free port between " + MIN_PORT + " and " + MAX_PORT);
+        throw new LabFailure("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1));
+    }
+
+    private static boolean lockBlock(int firstPort) {
+        try {
+            LOCKS.add(new DatagramSocket(firstPort, InetAddress.getLoopbackAddress()));
+        } catch (SocketException e) {
+            return false;
+        }
+        if (LOCKS.size() > MAX_LOCKED_BLOCKS) {
+            LOCKS.remove().close();
+        }
+        return true;
     }
 
     /**

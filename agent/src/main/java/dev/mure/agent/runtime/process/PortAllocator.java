@@ -2,32 +2,80 @@ package dev.mure.agent.runtime.process;
 
 import java.io.IOException;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Allocates ports for tasks to listen on. Ports are allocated sequentially, so that a port that its task has not bound
- * yet is not allocated again, and from outside the kernel's ephemeral range. The starting point is random, so that
- * agents on one host start at different ports.
+ * Allocates ports for tasks to listen on, from outside the kernel's ephemeral range. Ports are allocated in turn, so
+ * that a late connection to an ended task does not reach another one.
+ *
+ * <p>A task binds its port long after it was prepared, and until then the port looks free to every agent on the host.
+ * So tasks get only even ports, and the agent holds the next higher one for UDP as a lock. It cannot hold the port
+ * itself, which the task may need for TCP and UDP.
  */
-final class PortAllocator {
+final class PortAllocator implements AutoCloseable {
 
     private static final int FIRST_PORT = 20_000;
-    private static final int PORT_COUNT = 10_000;
+    private static final int PAIR_COUNT = 5_000;
 
-    private final AtomicInteger nextOffset = new AtomicInteger(ThreadLocalRandom.current().nextInt(PORT_COUNT));
+    private final Map<String, List<DatagramSocket>> locksByTask = new HashMap<>();
+    private int nextPair;
 
-    /** Returns the next unused port. */
-    int next() {
-        for (int attempt = 0; attempt < PORT_COUNT; attempt++) {
-            int port = FIRST_PORT + Math.floorMod(nextOffset.getAndIncrement(), PORT_COUNT);
-            if (isFree(port)) {
+    PortAllocator() {
+        this(ThreadLocalRandom.current().nextInt(PAIR_COUNT));
+    }
+
+    PortAllocator(int firstPair) {
+        this.nextPair = firstPair;
+    }
+
+    /** Returns an unused port, which stays locked until the task is released. */
+    synchronized int allocate(String taskId) {
+        for (int attempt = 0; attempt < PAIR_COUNT; attempt++) {
+            int port = FIRST_PORT + 2 * nextPair;
+            nextPair = (nextPair + 1) % PAIR_COUNT;
+            if (tryClaim(taskId, port)) {
                 return port;
             }
         }
-        throw new IllegalStateException("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1));
+        throw new IllegalStateException("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + 2 * PAIR_COUNT - 1));
+    }
+
+    /** Unlocks the ports of a task that has ended, or will never start. */
+    synchronized void release(String taskId) {
+        List<DatagramSocket> locks = locksByTask.remove(taskId);
+        if (locks != null) {
+            locks.forEach(DatagramSocket::close);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        List.copyOf(locksByTask.keySet()).forEach(this::release);
+    }
+
+    /** Locks first, because probing the port of another agent's task could make that task's own bind fail. */
+    private boolean tryClaim(String taskId, int port) {
+        DatagramSocket lock;
+        try {
+            lock = new DatagramSocket(port + 1, InetAddress.getLoopbackAddress());
+        } catch (SocketException e) {
+            return false;
+        }
+        if (!isFree(port)) {
+            lock.close();
+            return false;
+        }
+        locksByTask.computeIfAbsent(taskId, _ -> new ArrayList<>()).add(lock);
+        return true;
     }
 
     /**

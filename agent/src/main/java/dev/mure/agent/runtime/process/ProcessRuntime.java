@@ -224,7 +224,8 @@ public final class ProcessRuntime implements ContainerRuntime {
             if (!directory.exists()) {
                 ImageConfig image = ImageConfig.load(imagesDirectory, request.spec().getImage());
                 ProcessSecrets secrets = ProcessSecrets.of(request.files());
-                directory.create(ProcessPlan.of(scope, request, image, directory.path(), ports::next)
+                directory.create(ProcessPlan
+                        .of(scope, request, image, directory.path(), () -> ports.allocate(request.taskId()))
                         .withVariables(secrets.entries().isEmpty()
                                 ? Map.of()
                                 : Map.of(ProcessSecrets.DIRECTORY_VARIABLE,
@@ -239,6 +240,10 @@ public final class ProcessRuntime implements ContainerRuntime {
             return toExistingContainer(directory, requirePlan(directory));
         } catch (IOException | UncheckedIOException e) {
             throw infrastructureError(directory.path(), e);
+        } finally {
+            if (!directory.exists()) {
+                ports.release(request.taskId());
+            }
         }
     }
 
@@ -328,6 +333,7 @@ public final class ProcessRuntime implements ContainerRuntime {
             if (finalState instanceof ContainerState.Lost) {
                 killLeftovers(container.taskId(), directory);
             }
+            ports.release(container.taskId());
             return finalState;
         } catch (IOException | UncheckedIOException e) {
             throw infrastructureError(directory.path(), e);
@@ -392,6 +398,7 @@ public final class ProcessRuntime implements ContainerRuntime {
                         "task " + container.taskId() + " did not exit after SIGKILL");
             }
             killLeftovers(container.taskId(), directory);
+            ports.release(container.taskId());
         } catch (IOException | UncheckedIOException e) {
             throw infrastructureError(directory.path(), e);
         }
@@ -432,6 +439,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     @Override
     public void close() {
         logs.close();
+        ports.close();
         adoptedExits.close();
         fileMounts.ifPresent(TaskFileMounts::close);
     }

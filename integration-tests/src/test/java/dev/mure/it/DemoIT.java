@@ -8,6 +8,7 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemProcess;
 import dev.mure.lab.internal.TestDirectory;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,6 +86,29 @@ class DemoIT {
 
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(130);
         assertCleanedUp(directory);
+    }
+
+    /** A package build fails without these recordings. */
+    @Test
+    void aFailedTrainingRunStillLeavesRecordingsOfManagersAndAgents() throws IOException {
+        Path recordings = home.subdirectory("recordings");
+        RunningCli demo = mure.with("MURE_AOT_RECORD", recordings.toString()).start("demo", "--quick");
+        Path directory = awaitDirectory();
+        try {
+            Path laterImage = directory.resolve("images/web/4/image.json");
+            await().atMost(TIMEOUT).until(() -> Files.exists(laterImage));
+            Files.writeString(laterImage, "{\"Entrypoint\": [\"/bin/false\"]}");
+            CliResult result = demo.await(TIMEOUT);
+
+            assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(1);
+            assertThat(result.err()).contains("see the logs in " + directory);
+            for (String program : List.of("ManagerMain", "AgentMain")) {
+                assertThat(recordings).as("a recording of %s that is not empty", program).isDirectoryContaining(
+                        file -> file.getFileName().toString().contains(program) && file.toFile().length() > 0);
+            }
+        } finally {
+            TestDirectory.delete(directory);
+        }
     }
 
     private static boolean isTask(SystemProcess process, Path directory) {

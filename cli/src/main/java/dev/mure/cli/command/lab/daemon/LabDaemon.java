@@ -11,6 +11,7 @@ import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
 import dev.mure.lab.internal.ClusterHttpPorts;
 import dev.mure.node.template.TemplateObject;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -78,10 +79,9 @@ public final class LabDaemon {
                 InterruptHooks.Registration _ = interrupts.register(directory::close);
                 ServerSocketChannel listener = new LabSocket(directory.path()).listen();
                 ClusterHarness cluster = start(setup, directory, listener).cluster) {
-            try {
+            // Terminates instead of killing, even after a failure: a JVM writes its AOT recording only on an orderly exit.
+            try (Closeable _ = cluster::terminate) {
                 action.run();
-                // Terminate instead of killing: a JVM writes its AOT cache only on an orderly exit.
-                cluster.terminate();
             } catch (CommandException | LabFailure e) {
                 if (directory.isClosed()) {
                     throw new CommandException(ExitCode.INTERRUPTED, "interrupted");

@@ -31,7 +31,9 @@ import java.util.zip.ZipException;
 record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
 
     private static final String SUFFIX = ".gz";
-    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int WRITE_BUFFER_BYTES = 64 << 10;
+    /** Small, because a search has all logs of a service open at once. */
+    private static final int READ_BUFFER_BYTES = 8 << 10;
     /** Small, because a reader sends a block at a time. */
     private static final int BLOCK_BYTES = 16 << 10;
 
@@ -77,8 +79,8 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
         if (!isCompressed()) {
             reader.accept(Files.readAllBytes(path));
         } else {
-            try (InputStream in = new GZIPInputStream(Files.newInputStream(path), BUFFER_BYTES)) {
-                CodedInputStream blocks = CodedInputStream.newInstance(in, BUFFER_BYTES);
+            try (InputStream in = new GZIPInputStream(Files.newInputStream(path), READ_BUFFER_BYTES)) {
+                CodedInputStream blocks = CodedInputStream.newInstance(in, READ_BUFFER_BYTES);
                 blocks.skipRawBytes(blocks.readRawVarint32());
                 while (!blocks.isAtEnd()) {
                     reader.accept(blocks.readByteArray());
@@ -143,7 +145,7 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
         Writer(Path temporary, SavedLog header) throws IOException {
             this.temporary = temporary;
             this.header = header;
-            out = new GZIPOutputStream(Files.newOutputStream(temporary), BUFFER_BYTES) {
+            out = new GZIPOutputStream(Files.newOutputStream(temporary), WRITE_BUFFER_BYTES) {
                 {
                     def.setLevel(Deflater.BEST_SPEED);
                 }

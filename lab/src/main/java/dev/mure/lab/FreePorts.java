@@ -8,10 +8,8 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.util.ArrayDeque;
-import java.util.HashSet;
 import java.util.Queue;
 import java.util.Random;
-import java.util.Set;
 
 /**
  * Allocates unused ports. They are below the ephemeral range and the ports that agents give to plain processes, so that
@@ -23,8 +21,8 @@ import java.util.Set;
 @Internal
 public final class FreePorts {
 
-    private static final int FIRST_PORT = 10_000;
-    private static final int PORT_COUNT = 10_000;
+    private static final int FIRST_PORT = 12_000;
+    private static final int PORT_COUNT = 8_000;
     private static final int BLOCK_SIZE = 20;
     /** Older blocks are unlocked, so that a long test run leaves ports to others. */
     private static final int MAX_LOCKED_BLOCKS = 25;

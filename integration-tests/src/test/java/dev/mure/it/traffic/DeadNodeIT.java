@@ -79,7 +79,8 @@ class DeadNodeIT {
             stopClients();
             network.heal();
             cluster.awaitReady();
-            cluster.cli().run("service", "update", "--force", "web").succeeded();
+            // The old tasks never finish the requests above, and would each use up the default drain period.
+            cluster.cli().run("service", "update", "--force", "--drain-period", "1s", "web").succeeded();
             try (Visitors visitors = new Visitors(cluster, network, "a1", MachineLoss.DOMAIN)) {
                 visitors.awaitResponses(10);
                 cluster.manager("m1").kill();

@@ -139,7 +139,7 @@ class TaskStreamsIT {
                         exec perl -MIO::Socket::INET -e '
                             $server = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}) or die; sleep'""")
                 .succeeded();
-        await().atMost(TIMEOUT).until(() -> !socketsAt(port, "listening").isBlank());
+        await().atMost(TIMEOUT).until(() -> !sockets("state listening sport = :" + port).isBlank());
 
         int localPort = FreePorts.next();
         RunningCli forward = mure.start("forward", "deaf", localPort + ":80");
@@ -150,17 +150,21 @@ class TaskStreamsIT {
             ByteBuffer data = ByteBuffer.allocate(1 << 22);
             await("all buffers are full").atMost(TIMEOUT).during(Duration.ofSeconds(2))
                     .until(() -> client.write(data.clear()) == 0);
-            assertThat(socketsAt(port, "established")).isNotBlank();
+            assertThat(openSocketsTo(port)).isNotBlank();
 
             forward.kill();
 
-            await().atMost(TIMEOUT).until(() -> socketsAt(port, "established").isBlank());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(openSocketsTo(port)).isBlank());
         }
     }
 
-    private static String socketsAt(int port, String state) {
-        return SystemCommand
-                .run(List.of("ss", "--no-header", "--tcp", "--numeric", "state", state, "sport = :" + port));
+    /** Lists the agent's ends. One that is closed without a reset stays in FIN-WAIT-1, behind its unread data. */
+    private static String openSocketsTo(int port) {
+        return sockets("state established state fin-wait-1 dport = :" + port);
+    }
+
+    private static String sockets(String filter) {
+        return SystemCommand.run(List.of("sh", "-c", "ss --no-header --tcp --numeric " + filter));
     }
 
     private static Socket connect(int port) {

@@ -26,6 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Opens streams to nodes. The request goes to the agent over its session, whichever manager holds it. The agent then
@@ -33,6 +35,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class AgentStreams {
 
+    private static final Logger log = LoggerFactory.getLogger(AgentStreams.class);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final String selfId;
@@ -100,9 +103,13 @@ public final class AgentStreams {
      * Has the agent close a stream's connection to a port. The end of the stream does not reach the agent while it is
      * behind input that the task does not read.
      */
-    void abortConnection(Task task, String streamId) throws StatusException, InterruptedException {
-        AgentResponse _ = agents.query(task.getNodeId(),
-                AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT);
+    void abortConnection(Task task, String streamId) throws InterruptedException {
+        Status status = agents.tryQuery(task.getNodeId(),
+                AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT).status();
+        if (!status.isOk()) {
+            log.warn("The connection of a disconnected client to task {} may stay open: {}", task.getId(),
+                    status.getDescription());
+        }
     }
 
     AgentResult listSavedLogs(String nodeId, ListSavedLogs query) throws InterruptedException {

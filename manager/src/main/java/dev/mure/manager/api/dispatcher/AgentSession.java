@@ -374,7 +374,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         containers.uncommitted(heartbeat, applied.current(), nodeId)
                 .ifPresent(uncommitted -> reports.observeContainers(this, uncommitted));
         reconcileImages(heartbeat, applied.current());
-        savedLogs.takeObsolete(heartbeat, applied.current())
+        savedLogs.findObsolete(heartbeat, applied.current())
                 .ifPresent(ids -> stream.send(ManagerMessage.newBuilder().setObsoleteLogs(ids).build()));
         if (heartbeat.getUnusedImagesCount() > 0) {
             stream.send(ManagerMessage.newBuilder()

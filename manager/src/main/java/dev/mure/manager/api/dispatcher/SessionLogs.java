@@ -4,28 +4,28 @@ import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.ServiceIds;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Finds the removed services of which a session's agent still has saved logs. Not thread-safe. */
 final class SessionLogs {
 
-    private final Set<String> serviceIds = new HashSet<>();
+    private List<String> serviceIds = List.of();
+    private List<String> obsolete = List.of();
     private long checkedIndex = -1;
 
-    /** Returns the services whose logs the agent has yet to be told to delete. */
-    Optional<ServiceIds> takeObsolete(Heartbeat heartbeat, ClusterState state) {
+    /**
+     * Returns the services whose logs the agent has to delete, until it reports that they are gone. Naming them once is
+     * not enough: the agent may save another log between the deletion and its next heartbeat, and report no change.
+     */
+    Optional<ServiceIds> findObsolete(Heartbeat heartbeat, ClusterState state) {
         if (heartbeat.hasSavedLogs()) {
-            serviceIds.clear();
-            serviceIds.addAll(heartbeat.getSavedLogs().getIdsList());
-        } else if (state.index() == checkedIndex) {
-            return Optional.empty();
+            serviceIds = heartbeat.getSavedLogs().getIdsList();
         }
-        checkedIndex = state.index();
-        List<String> obsolete = serviceIds.stream().filter(id -> !KeptLogs.areKept(state, id)).toList();
-        obsolete.forEach(serviceIds::remove);
+        if (heartbeat.hasSavedLogs() || state.index() != checkedIndex) {
+            checkedIndex = state.index();
+            obsolete = serviceIds.stream().filter(id -> !KeptLogs.areKept(state, id)).toList();
+        }
         return obsolete.isEmpty() ? Optional.empty() : Optional.of(ServiceIds.newBuilder().addAllIds(obsolete).build());
     }
 }

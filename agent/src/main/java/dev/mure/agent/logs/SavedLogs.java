@@ -61,6 +61,7 @@ public final class SavedLogs implements AutoCloseable {
     private final Path directory;
     private final TaskAccess access;
     private final InstantSource clock;
+    private final Duration pruneInterval;
     private final Map<String, SavedLogFile> filesByTask = new ConcurrentHashMap<>();
     private final Map<String, Instant> gapsByService = new ConcurrentHashMap<>();
     private final Set<String> obsoleteServiceIds = ConcurrentHashMap.newKeySet();
@@ -76,7 +77,11 @@ public final class SavedLogs implements AutoCloseable {
 
     /** Loads the logs that an earlier agent has saved. The directory is created when it is needed. */
     public static SavedLogs open(Path stateDirectory, TaskAccess access, InstantSource clock) {
-        SavedLogs logs = new SavedLogs(stateDirectory.resolve("task-logs"), access, clock);
+        return open(stateDirectory, access, clock, PRUNE_INTERVAL);
+    }
+
+    static SavedLogs open(Path stateDirectory, TaskAccess access, InstantSource clock, Duration pruneInterval) {
+        SavedLogs logs = new SavedLogs(stateDirectory.resolve("task-logs"), access, clock, pruneInterval);
         try {
             logs.moveIn(stateDirectory.resolve("failed-task-logs"));
             logs.load();
@@ -87,10 +92,11 @@ public final class SavedLogs implements AutoCloseable {
         return logs;
     }
 
-    private SavedLogs(Path directory, TaskAccess access, InstantSource clock) {
+    private SavedLogs(Path directory, TaskAccess access, InstantSource clock, Duration pruneInterval) {
         this.directory = directory;
         this.access = access;
         this.clock = clock;
+        this.pruneInterval = pruneInterval;
     }
 
     /** Takes over the files of a release that saved only the logs of failed tasks. */
@@ -223,11 +229,7 @@ public final class SavedLogs implements AutoCloseable {
     private void prunePeriodically() {
         try {
             while (true) {
-                if (filesByTask.isEmpty()) {
-                    pruneRequests.acquire();
-                } else {
-                    boolean _ = pruneRequests.tryAcquire(PRUNE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-                }
+                boolean _ = pruneRequests.tryAcquire(pruneInterval.toMillis(), TimeUnit.MILLISECONDS);
                 diskLock.lockInterruptibly();
                 try {
                     prune();
@@ -267,10 +269,7 @@ public final class SavedLogs implements AutoCloseable {
     private void updateServiceIds() {
         Set<String> ids = new HashSet<>(gapsByService.keySet());
         filesByTask.values().forEach(file -> ids.add(file.header().getServiceId()));
-        if (!ids.equals(serviceIds)) {
-            serviceIds = Set.copyOf(ids);
-            pruneRequests.release(); // The pruner has no timer while there are no logs.
-        }
+        serviceIds = Set.copyOf(ids);
     }
 
     private void delete(SavedLogFile file) {

@@ -172,6 +172,20 @@ class SavedLogsTest implements TaskAccess {
     }
 
     @Test
+    void logsExpireEvenIfNothingElseHappens() throws Exception {
+        close();
+        logs = SavedLogs.open(state, this, () -> now, Duration.ofMillis(10));
+        logs.setLimits(LogLimits.getDefaultInstance());
+
+        for (String task : List.of("first", "second", "third")) {
+            save("web", task);
+            assertThat(logs.has(task)).isTrue();
+            now = now.plus(Duration.ofDays(8));
+            await("the log of " + task + " has expired").until(() -> !logs.has(task));
+        }
+    }
+
+    @Test
     void turningItOffOrRemovingAServiceDeletesTheLogs() throws Exception {
         save("web", "t");
         save("db", "other");

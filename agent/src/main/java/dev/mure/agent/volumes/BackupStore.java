@@ -80,11 +80,7 @@ final class BackupStore {
     }
 
     void verify(String volume, BackupRepository repository) throws IOException, InterruptedException {
-        Restic restic = restic(volume, repository);
-        inTurn(() -> {
-            restic.open();
-            restic.checkAllData();
-        });
+        inTurn(restic(volume, repository)::verify);
     }
 
     /** Fills a move's mirror from a snapshot. */

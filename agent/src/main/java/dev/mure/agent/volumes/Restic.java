@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.FreeSpace;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.Deadline;
 import dev.mure.node.DurableFiles;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.BackupRepository;
 import dev.mure.v1.VolumeSnapshot;
 import java.io.IOException;
@@ -53,6 +54,7 @@ final class Restic {
     private final VolumeSettings settings;
     private final Path directory;
     private final String location;
+    private final ToolProcess.Check limit;
 
     /** The snapshots that were found, and why there may be more. */
     record Listing(List<VolumeSnapshot> snapshots, Optional<VolumeException> failure) {}
@@ -68,6 +70,12 @@ final class Restic {
      * @param directory an existing directory for the volume's local repositories and for the cache
      */
     Restic(String volume, BackupRepository repository, Path directory, VolumeSettings settings) {
+        this(volume, repository, directory, settings, ToolProcess.Check.NONE);
+    }
+
+    private Restic(String volume, BackupRepository repository, Path directory, VolumeSettings settings,
+            ToolProcess.Check limit) {
+        this.limit = limit;
         this.volume = volume;
         this.repository = repository;
         this.settings = settings;
@@ -157,8 +165,21 @@ final class Restic {
         check();
     }
 
-    void checkAllData() throws IOException, InterruptedException {
+    private void checkAllData() throws IOException, InterruptedException {
         check("--read-data");
+    }
+
+    /** Reads all data. Has a timeout of its own, whereas the managers end a backup that takes too long. */
+    void verify() throws IOException, InterruptedException {
+        Deadline deadline = Deadline.after(settings.verifyTimeout());
+        Restic limited = new Restic(volume, repository, directory, settings, () -> {
+            if (deadline.isExpired()) {
+                throw VolumeException
+                        .retryable("it did not finish within " + GoDuration.format(settings.verifyTimeout()));
+            }
+        });
+        limited.open();
+        limited.checkAllData();
     }
 
     /** Takes no lock, which would be exclusive, unless there is a sign of damage to prove. */
@@ -237,7 +258,7 @@ final class Restic {
     }
 
     /** Fails if the repository does not respond in time, has vanished, or has a damaged configuration. */
-    void open() throws IOException, InterruptedException {
+    private void open() throws IOException, InterruptedException {
         require(runBriefly("cat", "config", "--no-lock"));
     }
 
@@ -365,6 +386,7 @@ final class Restic {
                 return restic.waitFor();
             }), () -> {
                 check.run();
+                limit.run();
                 String line = Objects.requireNonNull(lastLine.get());
                 if (ResticResult.announcesFutileRetry(line)) {
                     restic.kill();

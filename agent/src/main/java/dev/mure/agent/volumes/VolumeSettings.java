@@ -13,15 +13,16 @@ import java.util.function.ToLongFunction;
  * @param sessionTimeout the time for which a node keeps serving after its session has ended
  * @param beforeTimeout the limit of a backup's {@code before} command
  * @param repositoryTimeout the time within which a repository must respond to the first request
+ * @param verifyTimeout the limit for reading all data of a repository, during which its volume has no backups
  * @param freeSpace returns the bytes beyond the reserve on the disk of a directory; negative within the reserve
  * @param searchPath the directories in which the tools are expected
  */
 record VolumeSettings(Duration admissionTimeout, Duration peerTimeout, Duration sessionTimeout, Duration beforeTimeout,
-        Duration repositoryTimeout, ToLongFunction<Path> freeSpace, String searchPath) {
+        Duration repositoryTimeout, Duration verifyTimeout, ToLongFunction<Path> freeSpace, String searchPath) {
 
     static VolumeSettings defaults() {
         return new VolumeSettings(Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(30),
-                Duration.ofHours(1), Duration.ofMinutes(1),
+                Duration.ofHours(1), Duration.ofMinutes(1), Duration.ofHours(12),
                 directory -> directory.toFile().getUsableSpace() - FreeSpace.RESERVE_BYTES,
                 System.getenv().getOrDefault("PATH", "/usr/bin:/bin"));
     }

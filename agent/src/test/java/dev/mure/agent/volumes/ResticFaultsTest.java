@@ -80,6 +80,21 @@ class ResticFaultsTest extends ResticTestBase {
     }
 
     @Test
+    void aVerificationThatHangsIsNoDamageAndLetsTheNextBackupRun() throws Exception {
+        snapshot(backUp(LOCAL));
+        verifyTimeout = Duration.ofSeconds(3);
+        only.restart();
+        sh(repository, "mv index ../index; mkdir index; mkfifo index/$(ls ../index)");
+
+        VolumeResult hung = verify(LOCAL);
+
+        assertThat(hung.getError()).isEqualTo("it did not finish within 3s");
+        assertThat(hung.getDamaged()).isFalse();
+        sh(repository, "rm -r index; mv ../index index");
+        assertThat(backUp(LOCAL).getSnapshots(0).getChecked()).isTrue();
+    }
+
+    @Test
     void aBackupFindsEveryKindOfLostFileAndPrunesNothing() throws Exception {
         BackupRepository known = LOCAL.toBuilder().setMustExist(true).build();
         snapshot(backUp(LOCAL));

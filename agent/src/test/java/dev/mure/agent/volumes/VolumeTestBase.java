@@ -67,6 +67,7 @@ abstract class VolumeTestBase {
     Duration sessionTimeout = TIMEOUT;
     Duration beforeTimeout = TIMEOUT;
     Duration repositoryTimeout = TIMEOUT;
+    Duration verifyTimeout = Duration.ofHours(1);
     String searchPath = VolumeSettings.defaults().searchPath();
 
     @BeforeEach
@@ -122,7 +123,7 @@ abstract class VolumeTestBase {
             AgentVolumes started = new AgentVolumes(new NodeScope("cluster", id), runtime, directory.resolve(id),
                     tunnel.proxy::connectToVolume, result -> results.put(result.getOrderId(), result),
                     new VolumeSettings(Duration.ofMillis(500), peerTimeout, sessionTimeout, beforeTimeout,
-                            repositoryTimeout, path -> freeSpace.applyAsLong(path), searchPath));
+                            repositoryTimeout, verifyTimeout, path -> freeSpace.applyAsLong(path), searchPath));
             tunnel.proxy.acceptVolumeStreams(started);
             started.start();
             return started;

@@ -7,6 +7,7 @@ import dev.mure.spec.BackupPolicies;
 import dev.mure.spec.BackupSetting;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.Schedule;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,12 @@ public final class BackupFlags {
             fields.put(flag(setting), setting.field());
         }
         return fields;
+    }
+
+    /** Validates the flags that are present, as far as that does not depend on the current policy. */
+    static void check(Flags flags) {
+        // A time zone is valid only with a schedule, which the current policy may have.
+        apply(flags, BackupPolicy.newBuilder().setSchedule(Schedule.newBuilder().setCron("@daily")));
     }
 
     /** Applies the flags that are present, and validates the result. */

@@ -31,6 +31,7 @@ final class VolumeUpdate implements Command {
         }
         SetBackupPolicyRequest.Builder request = SetBackupPolicyRequest.newBuilder().setVolume(volume);
         if (hasSettings) {
+            BackupFlags.check(flags);
             BackupPolicy.Builder policy =
                     BackupText.readVolume(invocation, volume).getBackups().getPolicy().toBuilder();
             BackupFlags.apply(flags, policy);

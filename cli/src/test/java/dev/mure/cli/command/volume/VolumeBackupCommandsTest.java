@@ -124,6 +124,7 @@ class VolumeBackupCommandsTest {
         CliRun run = CliRun.of(manager, ("volume update data " + flags).split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains(message).doesNotContain("hunter2");
+        assertThat(manager.bodies("ListVolumes")).isEmpty();
     }
 
     @Test

@@ -2,12 +2,11 @@ package dev.mure.lab;
 
 import dev.mure.lab.internal.Internal;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 
@@ -16,7 +15,7 @@ import java.util.Random;
  * the port of a killed process is still free when the process is restarted.
  *
  * <p>A port that nothing listens on may still belong to another lab or test run on this host. So each process takes its
- * ports from blocks that it has locked, by holding the block's first port for UDP.
+ * ports from blocks that it has locked, by a {@link PortLock} on the block's first port.
  */
 @Internal
 public final class FreePorts {
@@ -27,7 +26,7 @@ public final class FreePorts {
     /** Older blocks are unlocked, so that a long test run leaves ports to others. */
     private static final int MAX_LOCKED_BLOCKS = 25;
 
-    private static final Queue<DatagramSocket> LOCKS = new ArrayDeque<>();
+    private static final Queue<PortLock> LOCKS = new ArrayDeque<>();
     private static int nextOffset = new Random().nextInt(PORT_COUNT / BLOCK_SIZE) * BLOCK_SIZE;
 
     private FreePorts() {}
@@ -46,16 +45,23 @@ public final class FreePorts {
         throw new LabFailure("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1));
     }
 
-    private static boolean lockBlock(int firstPort) {
-        try {
-            LOCKS.add(new DatagramSocket(firstPort, InetAddress.getLoopbackAddress()));
-        } catch (SocketException e) {
-            return false;
+    /** Locks the preferred port, or any free one if that is locked or in use. */
+    public static PortLock lockPreferring(int preferred) {
+        for (int port = preferred;; port = next()) {
+            Optional<PortLock> lock = isFree(port) ? PortLock.tryAcquire(port) : Optional.empty();
+            if (lock.isPresent()) {
+                return lock.get();
+            }
         }
+    }
+
+    private static boolean lockBlock(int firstPort) {
+        Optional<PortLock> lock = PortLock.tryAcquire(firstPort);
+        lock.ifPresent(LOCKS::add);
         if (LOCKS.size() > MAX_LOCKED_BLOCKS) {
             LOCKS.remove().close();
         }
-        return true;
+        return lock.isPresent();
     }
 
     /**

@@ -50,6 +50,24 @@ class FreePortsTest {
         }
     }
 
+    @Test
+    void givesAPreferredPortToOneLabOnly() {
+        int preferred = FreePorts.next();
+        try (PortLock first = FreePorts.lockPreferring(preferred);
+                PortLock second = FreePorts.lockPreferring(preferred)) {
+            assertThat(first.port()).isEqualTo(preferred);
+            assertThat(second.port()).isNotEqualTo(preferred);
+        }
+    }
+
+    @Test
+    void avoidsAPreferredPortOnWhichAnotherProgramListens() throws IOException {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                PortLock lock = FreePorts.lockPreferring(other.getLocalPort())) {
+            assertThat(lock.port()).isNotEqualTo(other.getLocalPort());
+        }
+    }
+
     /** Prints ports, and runs until its input ends. */
     static final class OtherProcess {
 

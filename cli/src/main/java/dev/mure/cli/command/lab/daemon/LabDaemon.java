@@ -7,8 +7,10 @@ import dev.mure.cli.process.InterruptHooks;
 import dev.mure.lab.ClusterDirectory;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Distribution;
+import dev.mure.lab.FreePorts;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
+import dev.mure.lab.PortLock;
 import dev.mure.lab.internal.ClusterHttpPorts;
 import dev.mure.node.template.TemplateObject;
 import java.io.Closeable;
@@ -59,8 +61,9 @@ public final class LabDaemon {
      */
     public static void run(Setup setup, ClusterHttpPorts preferredPorts, InterruptHooks interrupts,
             Consumer<LabResponse> onReady) throws IOException, InterruptedException {
-        try (PortReservation http = PortReservation.preferring(preferredPorts.http());
-                PortReservation https = PortReservation.preferring(preferredPorts.https());
+        // Agents listen only while a domain exists, so a free port may still belong to another lab.
+        try (PortLock http = FreePorts.lockPreferring(preferredPorts.http());
+                PortLock https = FreePorts.lockPreferring(preferredPorts.https());
                 ClusterDirectory directory = ClusterDirectory.create(LabSocket.prefix(setup.name()));
                 InterruptHooks.Registration _ = interrupts.register(directory::close);
                 ServerSocketChannel listener = new LabSocket(directory.path()).listen()) {

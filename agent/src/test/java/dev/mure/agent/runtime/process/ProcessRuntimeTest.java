@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerHealth;
@@ -25,6 +26,9 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskSpec;
 import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,6 +40,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -378,17 +383,38 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void aTaskGetsItsPortInAVariableAndKeepsIt() throws Exception {
-        ContainerRequest base = request("echo at $PORT; " + RUN_UNTIL_STOPPED, ContainerSpec.newBuilder());
-        ContainerRequest request = new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1,
-                base.task(), Optional.empty(), List.of(), Optional.empty(),
-                List.of(IngressPort.newBuilder().setTargetPort(80).build()), NetworkAttachments.NONE);
-        ContainerRef container = runtime.prepare(scope, request).container();
+        ContainerRef container = prepareWithPort("echo at $PORT; " + RUN_UNTIL_STOPPED);
         runtime.start(container);
         InetSocketAddress endpoint = runtime.endpoint(container, PortConfig.Protocol.TCP, 80).orElseThrow();
         assertThat(endpoint.getAddress().isLoopbackAddress()).isTrue();
         awaitOutput(container, "at " + endpoint.getPort());
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 81)).isEmpty();
         assertThat(openTracked(scope).endpoint(container, PortConfig.Protocol.TCP, 80)).contains(endpoint);
+    }
+
+    @ParameterizedTest(name = "started: {0}")
+    @ValueSource(booleans = {false, true})
+    void aPortIsLockedUntilItsTaskExitsOrIsRemoved(boolean started) throws Exception {
+        ContainerRef container = prepareWithPort("true");
+        int lock = runtime.endpoint(container, PortConfig.Protocol.TCP, 80).orElseThrow().getPort() + 1;
+        ThrowingCallable bind = () -> new DatagramSocket(lock, InetAddress.getLoopbackAddress()).close();
+        assertThatExceptionOfType(BindException.class).isThrownBy(bind);
+
+        if (started) {
+            runtime.start(container);
+            var _ = runtime.await(container);
+        } else {
+            runtime.remove(container);
+        }
+
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThatNoException().isThrownBy(bind));
+    }
+
+    private ContainerRef prepareWithPort(String script) throws Exception {
+        ContainerRequest base = request(script, ContainerSpec.newBuilder());
+        return runtime.prepare(scope, new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1,
+                base.task(), Optional.empty(), List.of(), Optional.empty(),
+                List.of(IngressPort.newBuilder().setTargetPort(80).build()), NetworkAttachments.NONE)).container();
     }
 
     /** The test's server stands in for the process, at the port that the process would listen on. */

@@ -1,5 +1,8 @@
 package dev.mure.cli.testing;
 
+import java.io.BufferedOutputStream;
+import java.io.OutputStream;
+
 import dev.mure.cli.Mure;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
@@ -88,17 +91,29 @@ public record CliRun(ExitCode exitCode, String out, String err) {
             InterruptHooks interrupts, String[] arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
+        ExitCode exitCode = run(variables, time, screen, input, interrupts, arguments, out, err);
+        return new CliRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+
+    /** Returns both outputs in the order in which they leave their buffers, as with {@code 2>&1}. */
+    public static String combinedOutput(StubHttpManager manager, String... arguments) {
+        ByteArrayOutputStream both = new ByteArrayOutputStream();
+        ExitCode _ = run(Map.of("MURE_HOST", manager.address()), new FakeTime(), Screen.NONE, "", InterruptHooks.NONE,
+                arguments, new BufferedOutputStream(both), new BufferedOutputStream(both));
+        return both.toString(StandardCharsets.UTF_8);
+    }
+
+    private static ExitCode run(Map<String, String> variables, TimeSource time, Screen screen, String input,
+            InterruptHooks interrupts, String[] arguments, OutputStream out, OutputStream err) {
         int[] requestCounter = {0};
-        ExitCode exitCode;
         try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
                 PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
-            exitCode = new Mure(
+            return new Mure(
                     new CliEnvironment(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), outStream,
                             errStream, new HashMap<>(variables),
                             time,
                             () -> "request-" + ++requestCounter[0], screen, interrupts))
                     .run(arguments);
         }
-        return new CliRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 }

@@ -52,7 +52,6 @@ final class LogPrinter {
     }
 
     void print(String taskId, LogLine line) {
-        PrintStream out = output(line.getErrorOutput());
         if (!taskId.equals(unterminated.get(line.getErrorOutput()))) {
             endLine(line.getErrorOutput());
             endLine();
@@ -66,10 +65,10 @@ final class LogPrinter {
             if (style.details) {
                 start.append(details(line)).append(' ');
             }
-            out.append(start);
+            output(line.getErrorOutput()).append(start);
         }
         ByteString text = line.getText();
-        out.write(text.toByteArray(), 0, text.size());
+        output(line.getErrorOutput()).write(text.toByteArray(), 0, text.size());
         if (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n') {
             unterminated.remove(line.getErrorOutput());
         } else {
@@ -91,7 +90,9 @@ final class LogPrinter {
         }
     }
 
+    /** Flushes the other stream, so that a terminal or {@code 2>&1} gets the lines in their order. */
     private PrintStream output(boolean isStderr) {
+        (isStderr ? environment.out() : environment.err()).flush();
         return isStderr ? environment.err() : environment.out();
     }
 

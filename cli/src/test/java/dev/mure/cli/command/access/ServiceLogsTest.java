@@ -85,6 +85,25 @@ class ServiceLogsTest extends TestWithManager {
     }
 
     @Test
+    void keepsTheOrderOfBothStreamsWithinAResponse() {
+        ReadLogsResponse.Builder lines = ReadLogsResponse.newBuilder();
+        for (String text : List.of("error 1\n", "output 2\n", "error 3\n", "output 4", "error 5", "output 6\n")) {
+            lines.getLogBuilder().setTaskId(FIRST.getSource().getTaskId()).getLogBuilder().addLinesBuilder()
+                    .setText(ByteString.copyFromUtf8(text)).setErrorOutput(text.startsWith("error"));
+        }
+        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, lines.build()), "{}"));
+
+        assertThat(CliRun.combinedOutput(manager, "service", "logs", "--no-task-ids", "redis")).isEqualTo("""
+                redis.5@h1     | error 1
+                redis.5@h1     | output 2
+                redis.5@h1     | error 3
+                redis.5@h1     | output 4
+                redis.5@h1     | error 5
+                redis.5@h1     | output 6
+                """);
+    }
+
+    @Test
     void resumesABrokenStream() throws Exception {
         ReadLogsResponse line = line(FIRST, 7, "one\n");
         StubHttpManager.Response first =

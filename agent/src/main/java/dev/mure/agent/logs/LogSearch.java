@@ -12,7 +12,6 @@ import dev.mure.v1.LogRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 
 /** Passes on the lines of a log that are in a period and contain a text, so that no others leave the node. */
 public final class LogSearch implements LogSink {
@@ -29,8 +28,6 @@ public final class LogSearch implements LogSink {
     private final LogMatcher matcher;
     private final Instant since;
     private final LogSink sink;
-    /** Present if a rotation is to be reported. */
-    private Optional<LogExtent> extent = Optional.empty();
     private final long linesToSkip;
     private long matches;
     private Deadline progress = Deadline.after(PROGRESS_INTERVAL);
@@ -47,15 +44,14 @@ public final class LogSearch implements LogSink {
             throws ContainerRuntimeException, IOException, InterruptedException {
         LogRange range = part.getRange();
         if (range.hasTail() && !range.hasUntil() && range.getGrep().isEmpty()) {
-            source.read(part, sink); // The runtime finds the end without reading the rest.
+            // The runtime finds the end without reading the rest.
+            source.read(part.toBuilder().clearSearch().build(), sink);
             return;
         }
-        LogSearch search = new LogSearch(range, sink, countBeforeTail(source, part, sink));
-        search.extent = part.hasAfter() ? Optional.empty() : Optional.of(new LogExtent());
-        source.read(unlimited(part), search);
+        ofWholeLog(source, part, sink);
     }
 
-    static void ofSavedLog(Source source, LogPart part, LogSink sink)
+    static void ofWholeLog(Source source, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException {
         source.read(unlimited(part), new LogSearch(part.getRange(), sink, countBeforeTail(source, part, sink)));
     }
@@ -82,7 +78,6 @@ public final class LogSearch implements LogSink {
     public void accept(LogLines lines) throws IOException, InterruptedException {
         LogLines.Builder batch = LogLines.newBuilder();
         for (LogLine line : lines.getLinesList()) {
-            extent.ifPresent(read -> read.add(line));
             if (!ProtoTime.toInstant(line.getAt()).isBefore(since) && matcher.matches(line)
                     && ++matches > linesToSkip) {
                 batch.addLines(line);
@@ -90,8 +85,9 @@ public final class LogSearch implements LogSink {
         }
         if (lines.hasCaughtUp()) {
             batch.setCaughtUp(lines.getCaughtUp());
-            extent.flatMap(LogExtent::rotatedAt).filter(start -> ProtoTime.toInstant(start).isAfter(since))
-                    .ifPresent(batch::setRotatedAt);
+        }
+        if (lines.hasRotatedAt() && ProtoTime.toInstant(lines.getRotatedAt()).isAfter(since)) {
+            batch.setRotatedAt(lines.getRotatedAt());
         }
         if (batch.getLinesCount() > 0 || batch.hasCaughtUp() || progress.isExpired()) {
             sink.accept(batch.build());

@@ -2,6 +2,7 @@ package dev.mure.agent.logs;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.DurableFiles;
@@ -137,8 +138,8 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
         private final Path temporary;
         private final OutputStream out;
         private final LogLines.Builder block = LogLines.newBuilder();
-        private final LogExtent extent = new LogExtent();
         private SavedLog header;
+        private Optional<Timestamp> rotatedAt = Optional.empty();
         private int blockBytes;
         private boolean closed;
 
@@ -157,12 +158,14 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
             if (closed) {
                 throw new IOException("the file is closed");
             }
+            if (lines.hasRotatedAt()) {
+                rotatedAt = Optional.of(lines.getRotatedAt());
+            }
             for (LogLine line : lines.getLinesList()) {
-                if (extent.isEmpty()) {
+                if (isEmpty()) {
                     header = header.toBuilder().setFirstLineAt(line.getAt()).build();
                     header.writeDelimitedTo(out);
                 }
-                extent.add(line);
                 block.addLines(line);
                 blockBytes += line.getSerializedSize();
                 if (blockBytes >= BLOCK_BYTES) {
@@ -177,13 +180,18 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
             blockBytes = 0;
         }
 
-        synchronized LogExtent extent() {
-            return extent;
+        synchronized boolean isEmpty() {
+            return !header.hasFirstLineAt();
+        }
+
+        /** Returns the time of the first line, if the runtime may have deleted earlier ones. */
+        synchronized Optional<Timestamp> rotatedAt() {
+            return rotatedAt;
         }
 
         /** Gives the file its name. Syncs it, because the container may be removed next. */
         synchronized SavedLogFile publish(Instant now) throws IOException {
-            if (extent.isEmpty()) {
+            if (isEmpty()) {
                 header.writeDelimitedTo(out);
             }
             writeBlock();

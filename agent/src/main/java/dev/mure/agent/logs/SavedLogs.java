@@ -181,11 +181,11 @@ public final class SavedLogs implements AutoCloseable {
             createDirectory();
             try (SavedLogFile.Writer writer = new SavedLogFile.Writer(temporary, header)) {
                 boolean complete = copy(container, writer);
-                if (!complete && writer.extent().isEmpty()) {
+                if (!complete && writer.isEmpty()) {
                     return false;
                 }
                 filesByTask.put(task.getTaskId(), writer.publish(clock.instant()));
-                writer.extent().rotatedAt()
+                writer.rotatedAt()
                         .ifPresent(start -> recordGap(task.getServiceId(), ProtoTime.toInstant(start)));
                 return complete;
             }
@@ -202,7 +202,7 @@ public final class SavedLogs implements AutoCloseable {
         try {
             return TimedCall.run("log of " + container.taskId(), SAVE_TIMEOUT, () -> {
                 try {
-                    access.readLog(container, LogPart.getDefaultInstance(), sink);
+                    access.readLog(container, LogPart.newBuilder().setSearch(true).build(), sink);
                     return true;
                 } catch (IOException e) {
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
@@ -327,7 +327,7 @@ public final class SavedLogs implements AutoCloseable {
             sink.accept(LogLines.newBuilder().setCaughtUp(part.getAfter()).build());
             return;
         }
-        LogSearch.ofSavedLog(file::read, part, sink);
+        LogSearch.ofWholeLog(file::read, part, sink);
     }
 
     /** Deletes all logs and saves no more, because the node is leaving the cluster. */

@@ -17,7 +17,10 @@ public interface TaskAccess {
         void accept(LogLines lines) throws IOException, InterruptedException;
     }
 
-    /** Reads a log; in follow mode, until the container has exited. */
+    /**
+     * Reads a log; in follow mode, until the container has exited. In a search from the start, the caught-up marker also
+     * tells whether earlier lines may have been rotated away.
+     */
     void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException;
 

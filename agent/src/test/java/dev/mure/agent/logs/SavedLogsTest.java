@@ -51,6 +51,7 @@ class SavedLogsTest implements TaskAccess {
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private List<String> output = List.of("a", "b", "c");
     private boolean damaged;
+    private boolean rotated;
     private SavedLogs logs;
 
     /** Line {@code i} is written at second {@code i + 1}. */
@@ -59,6 +60,10 @@ class SavedLogsTest implements TaskAccess {
         for (int i = 0; i < output.size(); i++) {
             sink.accept(LogLines.newBuilder().addLines(LogLine.newBuilder().setAt(second(i + 1)).setNumber(1)
                     .setText(ByteString.copyFromUtf8(output.get(i)))).build());
+        }
+        if (rotated && part.getSearch()) {
+            sink.accept(LogLines.newBuilder().setCaughtUp(LogPosition.getDefaultInstance()).setRotatedAt(second(1))
+                    .build());
         }
         if (damaged) {
             throw new IOException("damaged");
@@ -169,6 +174,21 @@ class SavedLogsTest implements TaskAccess {
         assertThat(list(query -> query).getLogsList()).extracting(SavedLog::getTaskId).containsOnly("t", "next");
         assertThat(list(query -> query).getGapsList()).extracting(LogGap::getBefore).containsExactly(savedAt);
         assertThat(list(query -> query.setRange(LogRange.newBuilder().setSince(savedAt))).getGapsList()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "1, false"})
+    void aRotationIsReportedIfThePeriodBeginsBeforeTheLog(int since, boolean reported) throws Exception {
+        rotated = true;
+        LogRange.Builder range = LogRange.newBuilder().setSince(second(since));
+        List<LogLines> batches = new ArrayList<>();
+
+        LogSearch.ofContainer((part, sink) -> readLog(new ContainerRef("t", "container"), part, sink),
+                range(range).setSearch(true).build(), batches::add);
+        save("web", "t");
+
+        assertThat(batches.stream().anyMatch(LogLines::hasRotatedAt)).isEqualTo(reported);
+        assertThat(list(query -> query.setRange(range)).getGapsList()).hasSize(reported ? 1 : 0);
     }
 
     @Test

@@ -280,6 +280,16 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
         return lines;
     }
 
+    /** Returns true if a search reports that the log's start may be missing. */
+    protected boolean isReportedAsRotated(ContainerRef container) throws Exception {
+        List<LogLines> parts = new ArrayList<>();
+        runtime.access().readLog(container, LogPart.newBuilder().setSearch(true).build(), parts::add);
+        if (parts.getLast().hasRotatedAt()) {
+            assertThat(parts.getLast().getRotatedAt()).isEqualTo(parts.getFirst().getLines(0).getAt());
+        }
+        return parts.getLast().hasRotatedAt();
+    }
+
     protected static List<String> texts(List<LogLine> lines) {
         return lines.stream().map(line -> line.getText().toStringUtf8()).toList();
     }

@@ -1,16 +1,15 @@
 package dev.mure.cli.testing;
 
-import java.io.BufferedOutputStream;
-import java.io.OutputStream;
-
 import dev.mure.cli.Mure;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

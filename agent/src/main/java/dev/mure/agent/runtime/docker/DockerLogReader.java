@@ -1,6 +1,8 @@
 package dev.mure.agent.runtime.docker;
 
+import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
+import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
@@ -14,8 +16,10 @@ import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -30,10 +34,12 @@ final class DockerLogReader {
     private static final long INITIAL_WINDOW = 1_000;
     private static final long WINDOW_GROWTH = 32;
     private static final long WHOLE_LOG = 1_000_000_000;
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
 
     private final EngineConnection engine;
     private final String containerId;
     private final LogSink sink;
+    private final LogExtent extent = new LogExtent();
     private boolean corrupt;
 
     DockerLogReader(EngineConnection engine, String containerId, LogSink sink) {
@@ -61,13 +67,28 @@ final class DockerLogReader {
         if (!range.getFollow()) {
             accept(existing.flush());
         }
-        sink.accept(existing.caughtUp(now));
+        LogLines.Builder caughtUp = existing.caughtUp(now).toBuilder();
+        if (part.getSearch() && from.isEmpty()) {
+            findRotation().ifPresent(caughtUp::setRotatedAt);
+        }
+        sink.accept(caughtUp.build());
         if (range.getFollow()) {
             accept(readFrom(existing.position(), Instant.EPOCH, true).flush());
         }
         if (corrupt) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "the engine's log file is damaged, for example by a power cut: lines may be missing");
+        }
+    }
+
+    private Optional<Timestamp> findRotation() throws ContainerRuntimeException, InterruptedException {
+        try {
+            InspectContainerResponse container = engine.call("inspect " + containerId, INSPECT_TIMEOUT,
+                    docker -> docker.inspectContainerCmd(containerId).exec());
+            return extent.rotatedAt(container.getHostConfig().getLogConfig(),
+                    Instant.parse(Objects.requireNonNull(container.getState().getStartedAt())));
+        } catch (EngineApiException e) {
+            return Optional.empty(); // The container was removed after its log had been read.
         }
     }
 
@@ -112,7 +133,10 @@ final class DockerLogReader {
         }
         // There is no position, or the engine has rotated it away; then the whole remaining log is newer.
         LogCursor cursor = LogCursor.at(Optional.empty(), since);
-        long _ = follow ? follow(WHOLE_LOG, cursor) : readExisting(WHOLE_LOG, cursor::next);
+        long _ = follow ? follow(WHOLE_LOG, cursor) : readExisting(WHOLE_LOG, chunk -> {
+            extent.add(chunk);
+            return cursor.next(chunk);
+        });
         return cursor;
     }
 

@@ -54,7 +54,11 @@ record ProcessTaskAccess(ProcessRuntime runtime, ProcessLauncher launcher) imple
         if (!range.getFollow()) {
             send(cursor.flush(), sink);
         }
-        sink.accept(cursor.caughtUp(now));
+        LogLines.Builder caughtUp = cursor.caughtUp(now).toBuilder();
+        if (part.getSearch() && from.isEmpty()) {
+            log.rotatedAt().ifPresent(caughtUp::setRotatedAt);
+        }
+        sink.accept(caughtUp.build());
         while (range.getFollow() && active) {
             Thread.sleep(POLL_INTERVAL);
             active = poll(container, log);

@@ -1,6 +1,7 @@
 package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.LogRetention;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A task's output with timestamps. The task writes directly to a file, so a line's timestamp is the time at which a
@@ -142,6 +144,11 @@ final class TaskLog {
         Files.move(temporary, indexFile, StandardCopyOption.ATOMIC_MOVE);
         // Output written during the rotation is lost.
         last = new IndexEntry(Math.max(startOffset, last.end), last.at);
+    }
+
+    /** Returns the time of the oldest line, if a rotation has deleted earlier ones. */
+    synchronized Optional<Timestamp> rotatedAt() throws IOException {
+        return startOffset == 0 ? Optional.empty() : new Reader().next(1).stream().findFirst().map(LogLine::getAt);
     }
 
     /** Reads the log sequentially, continuing where the last call stopped. */

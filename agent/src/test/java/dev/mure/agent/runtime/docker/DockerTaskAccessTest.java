@@ -4,18 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.TaskAccessContract;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Label;
+import dev.mure.v1.LogDriver;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
+import dev.mure.v1.TaskSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +94,25 @@ class DockerTaskAccessTest extends TaskAccessContract {
                 LogPart.newBuilder().setRange(LogRange.newBuilder().setFollow(follow).setTail(tail)).build(),
                 part -> lines.addAll(part.getLinesList()))).withMessageContaining("damaged");
         assertThat(String.join("", texts(lines)).strip().replace('\n', ' ').replace(" 4 ", " ")).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"json-file, 30, false", "json-file, 3000, true", "local, 30, false", "local, 3000, true"})
+    void aSearchReportsARotationAtTheSizeThatTheServiceSets(String driver, int lines, boolean rotated)
+            throws Exception {
+        ContainerRequest base =
+                request("i=0; while [ $i -lt " + lines + " ]; do i=$((i+1)); echo $i; done",
+                        ContainerSpec.newBuilder());
+        TaskSpec task = base.task().toBuilder().setLogDriver(LogDriver.newBuilder().setName(driver)
+                .addOptions(Label.newBuilder().setKey("max-size").setValue("10k"))).build();
+        ContainerRef container = runtime.prepare(scope,
+                new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1, task, Optional.empty()))
+                .container();
+        runtime.start(container);
+        runtime.await(container);
+
+        assertThat(texts(read(container, LogRange.getDefaultInstance())).contains("1\n")).isEqualTo(!rotated);
+        assertThat(isReportedAsRotated(container)).isEqualTo(rotated);
     }
 
     private static Path logFile(ContainerRef container) throws Exception {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.agent.TmpfsDisk;
+import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.LogRetention;
 import dev.mure.agent.runtime.NodeScope;
@@ -133,6 +134,16 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         received.addAll(texts(readAll(reader)));
         assertThat(received.equals(lines)).isTrue();
         assertThat(texts(readAll(TaskLog.open(output))).equals(lines.subList(10, lines.size()))).isTrue();
+    }
+
+    @Test
+    void aSearchReportsOnlyARotationThatHasHappened() throws Exception {
+        assertThat(isReportedAsRotated(runToCompletion("seq 300000"))).isFalse();
+
+        ContainerRef container = runToCompletion("head -c " + (LogRetention.MAX_FILE_BYTES + 1) + " /dev/zero");
+        ((ProcessRuntime) runtime).log(container).rotate();
+
+        assertThat(isReportedAsRotated(container)).isTrue();
     }
 
     private static void write(OutputLog output, String text) throws IOException {

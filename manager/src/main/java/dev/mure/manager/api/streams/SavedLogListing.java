@@ -87,6 +87,6 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
 
     static String incomplete(String subject, Timestamp before) {
         return subject + ": output from before " + Instant.ofEpochSecond(before.getSeconds() + 1)
-                + " may be missing, because of the limits of retention";
+                + " may be missing: it is beyond the limits of retention, or could not be saved";
     }
 }

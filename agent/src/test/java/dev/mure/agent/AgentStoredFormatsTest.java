@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.agent.images.pushed.FakeImageLoader;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.logs.SavedLogs;
+import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
@@ -13,6 +14,7 @@ import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPart;
+import dev.mure.v1.SavedLog;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,6 +58,18 @@ public class AgentStoredFormatsTest {
             assertThat(containers).extracting(ExistingContainer::state)
                     .anyMatch(state -> state instanceof ContainerState.Exited exited && exited.code() == 0)
                     .noneMatch(ContainerState.Absent.class::isInstance);
+        }
+    }
+
+    @Test
+    void readsTheServiceIdOfAPlainProcess() throws Exception {
+        String task = "3xrwed453uqnekwjebbusfn3s";
+        try (InputStream in = AgentStoredFormatsTest.class.getResourceAsStream("/stored/service-id.plan.json")) {
+            Files.copy(Objects.requireNonNull(in), Files.createDirectory(directory.resolve(task)).resolve("plan.json"));
+        }
+        try (ProcessRuntime runtime = new ProcessRuntime(directory, directory, "test")) {
+            assertThat(runtime.access().identifyLog(new ContainerRef(task, task))).map(SavedLog::getServiceId)
+                    .contains("ssqbbq0ftm1e9zc1lrke3ifqb");
         }
     }
 

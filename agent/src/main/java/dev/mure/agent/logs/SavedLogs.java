@@ -152,30 +152,59 @@ public final class SavedLogs implements AutoCloseable {
         pruneRequests.release();
     }
 
-    /** Saves an exited container's log, unless it is saved already. If that fails, a gap is recorded instead. */
-    public void save(Assignment task, ContainerRef container) throws InterruptedException {
-        if (task.getDiscardLog() || !ID.matcher(task.getServiceId()).matches()
-                || !ID.matcher(task.getTaskId()).matches() || has(task.getTaskId())) {
-            return;
+    /**
+     * Saves an exited container's log, unless it is saved already or not wanted.
+     *
+     * @return false if that has failed, which is recorded as a gap
+     */
+    public boolean save(Assignment task, ContainerRef container) throws InterruptedException {
+        if (has(task.getTaskId())) {
+            return true;
         }
+        try {
+            Optional<SavedLog> header = headerOf(task, container)
+                    .filter(found -> ID.matcher(found.getServiceId()).matches()
+                            && ID.matcher(found.getTaskId()).matches());
+            return header.isEmpty() || save(header.get(), container);
+        } catch (ContainerRuntimeException e) {
+            log.info("Task {}: cannot find its service: {}", task.getTaskId(), e.getMessage());
+            return false;
+        }
+    }
+
+    /** Empty if the log is to be discarded. */
+    private Optional<SavedLog> headerOf(Assignment task, ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        if (task.getServiceId().isEmpty()) {
+            return access.identifyLog(container); // The task has left the history while this node was away.
+        }
+        if (task.getDiscardLog()) {
+            return Optional.empty();
+        }
+        // A task with a name of its own belongs to a global service, whose slots users do not see.
+        return Optional.of(SavedLog.newBuilder().setTaskId(task.getTaskId()).setServiceId(task.getServiceId())
+                .setRevision(task.getRevision()).setSlot(task.getTaskName().isEmpty() ? task.getSlot() : 0).build());
+    }
+
+    private boolean save(SavedLog header, ContainerRef container) throws InterruptedException {
         diskLock.lockInterruptibly();
         try {
             if (deleted) {
-                return;
+                return true;
             }
-            if (limits.filter(SavedLogLimits::isOff).isPresent() || !tryWrite(task, container)) {
-                recordGap(task.getServiceId(), clock.instant());
+            boolean off = limits.filter(SavedLogLimits::isOff).isPresent();
+            if (off || !tryWrite(header, container)) {
+                recordGap(header.getServiceId(), clock.instant());
             }
+            boolean done = off || has(header.getTaskId());
             prune();
+            return done;
         } finally {
             diskLock.unlock();
         }
     }
 
-    private boolean tryWrite(Assignment task, ContainerRef container) throws InterruptedException {
-        // A task with a name of its own belongs to a global service, whose slots users do not see.
-        SavedLog header = SavedLog.newBuilder().setTaskId(task.getTaskId()).setServiceId(task.getServiceId())
-                .setRevision(task.getRevision()).setSlot(task.getTaskName().isEmpty() ? task.getSlot() : 0).build();
+    private boolean tryWrite(SavedLog header, ContainerRef container) throws InterruptedException {
         Path temporary = directory.resolve(TEMPORARY_FILE);
         try {
             createDirectory();
@@ -184,13 +213,13 @@ public final class SavedLogs implements AutoCloseable {
                 if (!complete && writer.isEmpty()) {
                     return false;
                 }
-                filesByTask.put(task.getTaskId(), writer.publish(clock.instant()));
+                filesByTask.put(header.getTaskId(), writer.publish(clock.instant()));
                 writer.rotatedAt()
-                        .ifPresent(start -> recordGap(task.getServiceId(), ProtoTime.toInstant(start)));
+                        .ifPresent(start -> recordGap(header.getServiceId(), ProtoTime.toInstant(start)));
                 return complete;
             }
         } catch (IOException e) {
-            log.warn("Task {}: cannot save its log: {}", task.getTaskId(), e.toString());
+            log.warn("Task {}: cannot save its log: {}", header.getTaskId(), e.toString());
             return false;
         } finally {
             delete(temporary);

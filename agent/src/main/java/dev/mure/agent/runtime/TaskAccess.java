@@ -2,8 +2,10 @@ package dev.mure.agent.runtime;
 
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
+import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * User access to a task: reading its log, and running a command alongside its main process. All methods block, and
@@ -23,6 +25,9 @@ public interface TaskAccess {
      */
     void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException;
+
+    /** Returns the header for a container's log, from what the container itself records; empty if that is too little. */
+    Optional<SavedLog> identifyLog(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /** Starts a command in a running container. */
     RunningCommand exec(ContainerRef container, TaskCommand command)

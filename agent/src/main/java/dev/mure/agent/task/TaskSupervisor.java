@@ -70,6 +70,8 @@ final class TaskSupervisor implements Runnable {
     private TaskState desiredAtFailure = TaskState.TASK_STATE_NEW;
     private boolean terminationAnnounced;
     private boolean logSaved;
+    /** After a failure, the log is tried again only before its container is removed. */
+    private boolean saveAttempted;
 
     /**
      * @param onEnd called when the task has terminated and again when it is done
@@ -127,7 +129,7 @@ final class TaskSupervisor implements Runnable {
     }
 
     private void awaitEventOrSaveLog() throws InterruptedException {
-        if (logSaved || task.endedContainer().isEmpty() || task.assignment().getServiceId().isEmpty()) {
+        if (saveAttempted || task.endedContainer().isEmpty() || task.assignment().getServiceId().isEmpty()) {
             task.awaitEvent();
         } else if (task.hasFailed() || !task.awaitEvent(SAVE_DELAY)) {
             saveLog();
@@ -137,9 +139,9 @@ final class TaskSupervisor implements Runnable {
     private void saveLog() throws InterruptedException {
         Optional<ContainerRef> ended = task.endedContainer();
         if (!logSaved && ended.isPresent() && savedLogs.isPresent()) {
-            savedLogs.get().save(task.assignment(), ended.get());
+            logSaved = savedLogs.get().save(task.assignment(), ended.get());
         }
-        logSaved |= ended.isPresent();
+        saveAttempted |= ended.isPresent();
     }
 
     private void perform(Action action, TaskState desired) {

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -68,6 +69,11 @@ class SavedLogsTest implements TaskAccess {
         if (damaged) {
             throw new IOException("damaged");
         }
+    }
+
+    @Override
+    public Optional<SavedLog> identifyLog(ContainerRef container) {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
+import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -75,6 +76,14 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
         assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), runToCompletion("exit 0"), removed),
                 TIMEOUT))
                 .isEqualTo(new UsageSample(Map.of(), ""));
+    }
+
+    @Test
+    void aContainerIdentifiesItsLogWithoutAnAssignment() throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+
+        assertThat(openTracked(scope).access().identifyLog(container)).contains(SavedLog.newBuilder()
+                .setTaskId(container.taskId()).setServiceId("service-1").setRevision(1).setSlot(1).build());
     }
 
     @Test

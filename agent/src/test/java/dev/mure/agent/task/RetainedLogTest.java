@@ -9,12 +9,15 @@ import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.v1.LogPart;
+import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskState;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +31,7 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
 
     private volatile CountDownLatch readable = new CountDownLatch(0);
     private final CountDownLatch reading = new CountDownLatch(1);
+    private final AtomicInteger failures = new AtomicInteger();
     private Optional<SavedLogs> logs = Optional.empty();
 
     @Override
@@ -42,9 +46,18 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
     }
 
     @Override
-    public void readLog(ContainerRef container, LogPart part, LogSink sink) throws InterruptedException {
+    public void readLog(ContainerRef container, LogPart part, LogSink sink) throws IOException, InterruptedException {
+        boolean fails = failures.getAndDecrement() > 0;
         reading.countDown();
         readable.await();
+        if (fails) {
+            throw new IOException("the engine is restarting");
+        }
+    }
+
+    @Override
+    public Optional<SavedLog> identifyLog(ContainerRef container) {
+        return Optional.of(SavedLog.newBuilder().setTaskId(container.taskId()).setServiceId("web").build());
     }
 
     @Override
@@ -100,5 +113,30 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
 
         await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
         assertThat(logs.orElseThrow().has("t")).isEqualTo(!discardLog);
+    }
+
+    @Test
+    void aFailedSaveIsRepeatedBeforeTheContainerIsRemoved() throws Exception {
+        failures.set(1);
+        assignTask(TaskState.TASK_STATE_RUNNING, false, TaskState.TASK_STATE_RUNNING);
+        runtime.terminate("t", new ContainerState.Exited(1, ""));
+        reading.await();
+
+        assignTask(TaskState.TASK_STATE_REMOVE, false, TaskState.TASK_STATE_FAILED);
+
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
+        assertThat(logs.orElseThrow().has("t")).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLogOfATaskThatTheManagersHaveForgottenIsSaved(boolean running) throws Exception {
+        runtime.addContainer(SCOPE, "t", running ? new ContainerState.Running(1) : new ContainerState.Exited(0, ""));
+        registry.adopt(SCOPE.clusterId());
+
+        registry.apply(changed(assignment("t", TaskState.TASK_STATE_REMOVE).toBuilder().setDiscardLog(true).build()));
+
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
+        assertThat(logs.orElseThrow().serviceIds()).containsExactly("web");
     }
 }

@@ -9,10 +9,14 @@ import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.LogPart;
+import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 
 /** Reads container logs and executes commands through the engine. */
 record DockerTaskAccess(EngineConnection engine, String address) implements TaskAccess {
@@ -26,11 +30,30 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     }
 
     @Override
+    public Optional<SavedLog> identifyLog(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            Map<String, String> labels = Objects.requireNonNullElse(inspect(container).getLabels(), Map.of());
+            return Optional.ofNullable(labels.get(ContainerLabels.SERVICE_ID))
+                    .map(serviceId -> SavedLog.newBuilder().setTaskId(container.taskId()).setServiceId(serviceId)
+                            .setRevision(Long.parseLong(labels.getOrDefault(ContainerLabels.REVISION, "0")))
+                            .setSlot(Integer.parseInt(labels.getOrDefault(ContainerLabels.SLOT, "0"))).build());
+        } catch (EngineApiException | NumberFormatException e) {
+            return Optional.empty();
+        }
+    }
+
+    private ContainerConfig inspect(ContainerRef container)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return engine.call("inspect " + container.id(), REQUEST_TIMEOUT,
+                docker -> docker.inspectContainerCmd(container.id()).exec().getConfig());
+    }
+
+    @Override
     public RunningCommand exec(ContainerRef container, TaskCommand command)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            ContainerConfig config = engine.call("inspect " + container.id(), REQUEST_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.id()).exec().getConfig());
+            ContainerConfig config = inspect(container);
             List<String> commandLine =
                     InitialTerminalSize.commandLine(engine, container.id(), SecretEnvLauncher.wrap(command, config));
             String execId = engine.call("exec " + container.id(), REQUEST_TIMEOUT, docker -> {

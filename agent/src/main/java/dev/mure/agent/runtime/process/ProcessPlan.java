@@ -33,7 +33,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         String image,
         List<String> command, Map<String, String> environment, String directory, String stopSignal,
         HealthCheck health, List<DirectPort> ports, Map<Integer, Integer> endpoints,
-        List<String> limits) {
+        List<String> limits, String serviceId) {
 
     static final String NODE_ID_VARIABLE = "MURE_NODE_ID";
     static final String TASK_DIRECTORY_VARIABLE = "MURE_TASK_DIR";
@@ -41,13 +41,12 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
     private static final Pattern SIGNAL = Pattern.compile("(?:SIG)?([A-Z][A-Z0-9+-]{1,10}|[1-9][0-9]?)");
 
     /**
-     * The last four components are null in plans written by older agents, which supported neither health checks nor
-     * ports.
+     * The last five components are null in plans written by older agents.
      */
     ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
             String image, List<String> command, Map<String, String> environment, String directory, String stopSignal,
             @Nullable HealthCheck health, @Nullable List<DirectPort> ports,
-            @Nullable Map<Integer, Integer> endpoints, @Nullable List<String> limits) {
+            @Nullable Map<Integer, Integer> endpoints, @Nullable List<String> limits, @Nullable String serviceId) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
         this.taskId = taskId;
@@ -63,6 +62,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         this.ports = Objects.requireNonNullElse(ports, List.of());
         this.endpoints = Objects.requireNonNullElse(endpoints, Map.of());
         this.limits = Objects.requireNonNullElse(limits, List.of());
+        this.serviceId = Objects.requireNonNullElse(serviceId, "");
     }
 
     /**
@@ -90,7 +90,8 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
                 request.revision(), request.slot(), spec.getImage(), command(spec, image),
                 environment(scope, request, image, taskDirectory, endpoints.variables()), directory(spec, image),
                 stopSignal(spec, image),
-                HealthCheck.of(spec.getHealth(), image.healthcheck()), direct, endpoints.own(), List.of());
+                HealthCheck.of(spec.getHealth(), image.healthcheck()), direct, endpoints.own(), List.of(),
+                request.serviceId());
     }
 
     /** Returns a copy with additional environment variables. */
@@ -102,13 +103,13 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         merged.putAll(variables);
         return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, merged,
                 directory,
-                stopSignal, health, ports, endpoints, limits);
+                stopSignal, health, ports, endpoints, limits, serviceId);
     }
 
     /** Returns a copy with the command prefix that applies limits. */
     ProcessPlan withLimits(List<String> argv) {
         return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, environment,
-                directory, stopSignal, health, ports, endpoints, argv);
+                directory, stopSignal, health, ports, endpoints, argv, serviceId);
     }
 
     /**
@@ -117,7 +118,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
      */
     static ProcessPlan lost(String taskId) {
         return new ProcessPlan("", "", taskId, "", 0, 0, "", List.of(), Map.of(), "", "TERM", HealthCheck.NONE,
-                List.of(), Map.of(), List.of());
+                List.of(), Map.of(), List.of(), "");
     }
 
     boolean isLost() {

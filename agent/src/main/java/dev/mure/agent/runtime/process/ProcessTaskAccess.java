@@ -13,6 +13,7 @@ import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
+import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -101,6 +102,17 @@ record ProcessTaskAccess(ProcessRuntime runtime, ProcessLauncher launcher) imple
             if (!selected.isEmpty()) {
                 sink.accept(LogLines.newBuilder().addAllLines(selected).build());
             }
+        }
+    }
+
+    @Override
+    public Optional<SavedLog> identifyLog(ContainerRef container) throws ContainerRuntimeException {
+        try {
+            return runtime.directory(container.taskId()).plan().filter(plan -> !plan.serviceId().isEmpty())
+                    .map(plan -> SavedLog.newBuilder().setTaskId(plan.taskId()).setServiceId(plan.serviceId())
+                            .setRevision(plan.revision()).setSlot(plan.slot()).build());
+        } catch (IOException e) {
+            return Optional.empty();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.streams;
 
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.KeptLogs;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -11,6 +12,7 @@ import dev.mure.v1.RolledBackService;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +57,25 @@ public record LogSelection(ReadLogsRequest request, Function<ClusterState, List<
         }
         tasks.values().removeIf(task -> request.getRevision() != 0 && task.getRevision() != request.getRevision());
         return tasks;
+    }
+
+    /** Returns a notice for each revision whose tasks the requested one has kept, because they are not selected. */
+    List<String> keptTasks(ClusterState state) {
+        List<String> notices = new ArrayList<>();
+        for (String serviceId : serviceIds.apply(state)) {
+            Optional<Service> service = state.service(serviceId);
+            if (taskId.isEmpty() && service.isPresent() && service.get().getRevision() == request.getRevision()) {
+                CurrentSpec current = new CurrentSpec(state, service.get());
+                state.tasksOfService(serviceId).stream()
+                        .filter(task -> task.getRevision() != request.getRevision() && TaskStates.isDesired(task)
+                                && current.isUpToDate(task))
+                        .map(Task::getRevision).distinct().sorted()
+                        .forEach(revision -> notices
+                                .add("revision " + request.getRevision() + " has kept tasks of revision "
+                                        + revision + ": their output is under that number"));
+            }
+        }
+        return notices;
     }
 
     /** True if more tasks may still start to write logs. */

@@ -150,6 +150,7 @@ public final class TaskLogs {
                             ? SavedLogListing.query(agents, snapshot, selection)
                             : SavedLogListing.NONE;
                     saved.problems().forEach(this::reportProblem);
+                    selection.keptTasks(snapshot).forEach(this::reportProblem);
                     merger.holdBack();
                     addedTaskIds.retainAll(tasks.keySet());
                     // Saved logs take turns, even those of listed tasks: a job may have hundreds.

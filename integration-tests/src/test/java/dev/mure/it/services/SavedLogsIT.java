@@ -91,6 +91,7 @@ class SavedLogsIT {
         CommandWaits.awaiting("the log is found").untilAsserted(() -> assertThat(
                 cli.run("stack", "logs", "--since", "1h", "shop").out()).contains("shop_web.1.", "no database"));
         assertThat(cli.run("service", "logs", "--grep", "database", "shop_web").succeeded()).contains("no database");
+        assertThat(cli.run("stack", "logs", "shop").err()).contains("'mure stack logs --since 24h shop'");
     }
 
     private static List<String> lines(MureCli cli, String... flags) {

@@ -31,8 +31,12 @@ final class LogRequests {
         validate(request);
         if (!request.getStack().isEmpty()) {
             if (servicesOfStack(state, request).isEmpty()) {
+                boolean rolledBack =
+                        KeptLogs.rolledBack(state).stream()
+                                .anyMatch(service -> service.getStack().equals(request.getStack()));
                 throw new RejectedException(RejectedException.Kind.NOT_FOUND,
-                        "no such stack: " + ObjectLookup.formatReference(request.getStack()));
+                        "no such stack: " + ObjectLookup.formatReference(request.getStack())
+                                + (rolledBack ? searchAdvice("stack", request.getStack()) : ""));
             }
             return new LogSelection(request, current -> servicesOfStack(current, request), Optional.empty());
         }
@@ -67,6 +71,13 @@ final class LogRequests {
         if (!earlier.isEmpty() && state.serviceByName(request.getTarget()).isEmpty()) {
             return earlier;
         }
+        // Docker's clients do not ask for retained failures, and have no search.
+        if (request.getWithRetainedFailures() && state.serviceByName(request.getTarget()).isEmpty()
+                && KeptLogs.rolledBack(state).stream()
+                        .anyMatch(service -> service.getName().equals(request.getTarget()))) {
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "no such task or service: " + request.getTarget() + searchAdvice("service", request.getTarget()));
+        }
         Service service = StreamCalls.findService(state, request.getTarget());
         if (request.getRevision() == 0) {
             return Stream.concat(Stream.of(service.getId()), earlier.stream()).toList();
@@ -78,6 +89,10 @@ final class LogRequests {
                             + ": 'mure service history " + service.getName() + "' lists them");
         }
         return List.of(service.getId());
+    }
+
+    private static String searchAdvice(String noun, String name) {
+        return "; a rollback has removed it, but 'mure " + noun + " logs --since 24h " + name + "' finds its output";
     }
 
     private static List<String> servicesOfStack(ClusterState state, ReadLogsRequest request) {

@@ -120,6 +120,30 @@ class DeployerAccessTest extends HttpServerFixture {
     }
 
     @Test
+    void theLogsOfARolledBackServiceAreFoundOnlyByItsOwnStack() throws IOException {
+        Cluster.Builder cluster = manager.state.current().cluster().orElseThrow().toBuilder();
+        for (String stack : List.of("shop", "billing")) {
+            cluster.addRolledBackServicesBuilder().setId(stack + "api").setName(stack + "_api").setStack(stack);
+        }
+        manager.state.apply(Mutation.newBuilder().setPutCluster(cluster).build());
+
+        assertThat(readLogs(ADMIN, "billing_api", "error")).doesNotContain("not_found");
+        assertThat(readLogs(CI, "shop_api", "error")).doesNotContain("not_found");
+        assertThat(readLogs(CI, "billing_api", "error")).contains("not_found");
+        assertThat(readLogs(CI, "shop_api", "")).contains("not_found", "mure service logs --since 24h shop_api");
+        assertThat(readLogs(CI, "billing_api", "")).contains("not_found").doesNotContain("--since");
+    }
+
+    private String readLogs(TestOperator caller, String target, String grep) throws IOException {
+        ReadLogsRequest.Builder request = ReadLogsRequest.newBuilder().setTarget(target).setWithRetainedFailures(true);
+        request.getRangeBuilder().setGrep(grep);
+        try (RawHttp client = connectAs(caller)) {
+            return client.post("/mure.v1.Control/ReadLogs", "application/connect+proto",
+                    envelope(request.build().toByteArray())).text();
+        }
+    }
+
+    @Test
     @Timeout(30)
     void aFollowedLogEndsAfterARevocation() throws IOException {
         startTask("before");

@@ -27,7 +27,8 @@ public record RemoveStack(String name, IdSource ids) implements Decision<RemoveS
         List<Service> services = StackMembers.services(pending, name);
         List<NamedObject> objects = StackMembers.objects(pending, name);
         Optional<NamedObject> existing = StackMembers.findRecord(pending, name);
-        if (services.isEmpty() && objects.isEmpty() && existing.isEmpty()) {
+        boolean hasLogs = KeptLogs.rolledBack(pending).stream().anyMatch(service -> service.getStack().equals(name));
+        if (services.isEmpty() && objects.isEmpty() && existing.isEmpty() && !hasLogs) {
             throw StackMembers.notFound(name);
         }
         RemoveStackResponse.Builder response = RemoveStackResponse.newBuilder().setIndex(pending.index() + 1);

@@ -46,6 +46,18 @@ test('the log buffer strips control sequences, is bounded, and tracks resume pos
   assert.deepEqual(log.received(), [{ taskId: 't', position: { at: line.at, number: 3000 } }]);
 });
 
+test('the results of a search end with its notes, however many lines follow them', () => {
+  const log = new LogBuffer();
+  const trouble = "node w2 can't be reached";
+  log.append({ trouble });
+  log.append({ source: { taskId: 't' } });
+  log.append({ log: { taskId: 't', log: { lines: Array(3000).fill({ at: '2026-01-01T00:00:00Z', text: btoa('line') }) } } });
+  assert.equal(log.results().at(-1)?.text, trouble);
+  // A resumed search repeats its notes.
+  log.append({ trouble });
+  assert.equal(log.results().filter((line) => line.isError).length, 1);
+});
+
 test('the log buffer orders the lines of all tasks by time, and keeps the order within a task', () => {
   const log = new LogBuffer();
   /** @param {string} taskId @param {string[]} seconds */

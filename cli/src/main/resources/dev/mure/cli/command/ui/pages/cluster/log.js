@@ -3,6 +3,7 @@
 import { decodeBase64 } from './api.js';
 
 const MAX_LINES = 2000;
+const MAX_NOTES = 20;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to strip terminal control sequences
 const CONTROL_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|[\x00-\x08\x0a-\x1f\x7f]/g;
 
@@ -16,7 +17,14 @@ export class LogBuffer {
   lines = [];
   /** @type {Map<string, {name: string, decoder: TextDecoder, order: string, position?: v1.LogPositionJson}>} */
   #tasks = new Map();
+  /** @type {Map<string, Line>} */
+  #notes = new Map();
   #nextKey = 0;
+
+  /** Returns the lines of a search, and last the notes on what is missing, so that no number of lines hides them. */
+  results() {
+    return [...this.lines.filter((line) => !line.isError), ...this.#notes.values()];
+  }
 
   /** @returns {v1.ReadLogJson[]} */
   received() {
@@ -30,7 +38,9 @@ export class LogBuffer {
       this.#tasks.set(source.taskId, { name, decoder: new TextDecoder(), order: '' });
     }
     if (trouble) {
-      this.lines.push({ key: this.#nextKey++, order: this.lines.at(-1)?.order ?? '', source: 'mure', text: trouble, isError: true });
+      const note = { key: this.#nextKey++, order: this.lines.at(-1)?.order ?? '', source: 'mure', text: trouble, isError: true };
+      this.lines.push(note);
+      if (this.#notes.size < MAX_NOTES) this.#notes.set(trouble, note);
     }
     const task = this.#tasks.get(log?.taskId ?? '');
     if (!task) return;

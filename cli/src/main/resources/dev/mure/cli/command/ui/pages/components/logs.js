@@ -44,6 +44,7 @@ function useLog(selector, tail, period, text) {
     setState({ lines: [] });
     if (!selector) return;
     const log = new LogBuffer();
+    const snapshot = () => (period === 'Live' ? [...log.lines] : log.results());
     const since = new Date(Math.max(0, wallNow() - PERIODS[period])).toISOString();
     const range = period === 'Live' ? { follow: true, tail } : { since, tail: MAX_VISIBLE_LINES, ...(grep && { grep }) };
     /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -54,15 +55,15 @@ function useLog(selector, tail, period, text) {
         log.append(message);
         timer ??= setTimeout(() => {
           timer = undefined;
-          setState({ lines: [...log.lines] });
+          setState({ lines: snapshot() });
         }, RENDER_INTERVAL_MS);
       },
       onEnd() {
         clearTimeout(timer);
-        setState({ lines: [...log.lines], done: true });
+        setState({ lines: snapshot(), done: true });
       },
       // Unavailable managers are already reported by the outage banner.
-      onError: ({ code, message }) => code !== 'unavailable' && setState({ lines: [...log.lines], error: message }),
+      onError: ({ code, message }) => code !== 'unavailable' && setState({ lines: snapshot(), error: message }),
     });
     return () => {
       unsubscribe();

@@ -70,6 +70,22 @@ class TaskStreamsIT {
                         .isEqualTo(IntStream.rangeClosed(1, lines.size()).mapToObj(Integer::toString).toList()));
     }
 
+    @Test
+    void aSearchWaitsForTheAgentsThatHaveLostTheirLeader() {
+        ClusterHarness cluster = SHARED.get();
+        MureCli mure = cluster.cli();
+        mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
+        awaitMoreLines(mure, 10);
+        ManagerNode leader = cluster.awaitLeader();
+
+        leader.process().kill();
+        CliResult search = mure.run("service", "logs", "--raw", "--since", "1h", "count");
+        leader.process().start();
+
+        assertThat(search.err()).isEmpty();
+        assertThat(search.succeeded().lines()).filteredOn("1"::equals).hasSize(3);
+    }
+
     /** Waits until each task has written the given number of additional lines. */
     private static void awaitMoreLines(MureCli mure, int lines) {
         int before = minLineCount(mure);

@@ -35,7 +35,7 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
     /** @param task has only what identifies it */
     record Entry(Task task, Timestamp firstLineAt) {}
 
-    static SavedLogListing query(AgentStreams agents, ClusterState state, LogSelection selection)
+    static SavedLogListing query(AgentStreams agents, ReconnectGrace grace, ClusterState state, LogSelection selection)
             throws InterruptedException {
         ListSavedLogs query = ListSavedLogs.newBuilder().addAllServiceIds(selection.serviceIds().apply(state))
                 .setRange(selection.request().getRange()).setRevision(selection.request().getRevision()).build();
@@ -57,7 +57,7 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
 
         List<Entry> logs = new ArrayList<>();
         Map<String, Timestamp> gaps = new HashMap<>();
-        for (AgentResult result : FanOut.queryAll(nodes, node -> agents.listSavedLogs(node.getId(), query))) {
+        for (AgentResult result : FanOut.queryAll(nodes, node -> list(agents, grace, node.getId(), query))) {
             if (!result.response().hasSavedLogsListed()) {
                 problems.add(unreachable(state.node(result.nodeId()).orElseThrow().getName()));
             }
@@ -79,6 +79,15 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
         });
         logs.sort(Comparator.comparing(Entry::firstLineAt, Timestamps.comparator()));
         return new SavedLogListing(logs, problems);
+    }
+
+    private static AgentResult list(AgentStreams agents, ReconnectGrace grace, String nodeId, ListSavedLogs query)
+            throws InterruptedException {
+        AgentResult result = agents.listSavedLogs(nodeId, query);
+        while (!result.status().isOk() && grace.awaitRetry(nodeId)) {
+            result = agents.listSavedLogs(nodeId, query);
+        }
+        return result;
     }
 
     static String unreachable(String node) {

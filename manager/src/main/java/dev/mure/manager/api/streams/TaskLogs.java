@@ -80,6 +80,7 @@ public final class TaskLogs {
         private final LogRange range;
         private final Map<String, LogPosition> received;
         private final LogMerger merger = new LogMerger(FIRST_LINE_TIMEOUT, System::nanoTime);
+        private final ReconnectGrace grace = new ReconnectGrace(state);
         private final Set<String> addedTaskIds = new HashSet<>();
         private final Set<String> reportedProblems = new HashSet<>();
 
@@ -147,7 +148,7 @@ public final class TaskLogs {
                     ClusterState snapshot = state.current();
                     Map<String, Task> tasks = selection.tasks(snapshot);
                     SavedLogListing saved = first && selection.isSearch() && selection.taskId().isEmpty()
-                            ? SavedLogListing.query(agents, snapshot, selection)
+                            ? SavedLogListing.query(agents, grace, snapshot, selection)
                             : SavedLogListing.NONE;
                     saved.problems().forEach(this::reportProblem);
                     selection.keptTasks(snapshot).forEach(this::reportProblem);
@@ -198,6 +199,10 @@ public final class TaskLogs {
                         break;
                     } catch (StreamBrokenException e) {
                         position = e.position;
+                        if (selection.isSearch() && !e.permanent && grace.awaitRetry(task.getNodeId())) {
+                            merger.put(task.getId(), LogLines.getDefaultInstance()); // Keeps the merge waiting.
+                            continue;
+                        }
                         reportProblem(task, e.reason, e.permanent);
                         merger.stopWaitingFor(task.getId());
                         if (e.permanent || !range.getFollow() || state.current().task(task.getId()).isEmpty()) {

@@ -104,7 +104,8 @@ class DockerTaskAccessTest extends TaskAccessContract {
                 request("i=0; while [ $i -lt " + lines + " ]; do i=$((i+1)); echo $i; done",
                         ContainerSpec.newBuilder());
         TaskSpec task = base.task().toBuilder().setLogDriver(LogDriver.newBuilder().setName(driver)
-                .addOptions(Label.newBuilder().setKey("max-size").setValue("10k"))).build();
+                .addOptions(Label.newBuilder().setKey("max-size").setValue("10k"))
+                .addOptions(Label.newBuilder().setKey("compress").setValue("false"))).build();
         ContainerRef container = runtime.prepare(scope,
                 new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1, task, Optional.empty()))
                 .container();

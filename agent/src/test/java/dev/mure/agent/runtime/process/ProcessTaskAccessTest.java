@@ -140,7 +140,8 @@ class ProcessTaskAccessTest extends TaskAccessContract {
     void aSearchReportsOnlyARotationThatHasHappened() throws Exception {
         assertThat(isReportedAsRotated(runToCompletion("seq 300000"))).isFalse();
 
-        ContainerRef container = runToCompletion("head -c " + (LogRetention.MAX_FILE_BYTES + 1) + " /dev/zero");
+        ContainerRef container = runToCompletion(
+                "yes " + "x".repeat(1000) + " | head -c " + (LogRetention.MAX_FILE_BYTES + 1));
         ((ProcessRuntime) runtime).log(container).rotate();
 
         assertThat(isReportedAsRotated(container)).isTrue();

@@ -107,12 +107,12 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
 
     <!-- Test groups that a plain build leaves out:
-           ci                in every run of .ci/run
-           long-1 to long-6  one of them in each run of .ci/run, chosen by the commit; keep their times about equal
-           benchmark         print measurements, and run only by hand
+           ci         in every run of .ci/run
+           long       in the part of .ci/run that has their subject
+           benchmark  print measurements, and run only by hand
          To run such a test by name, add -DexcludedGroups=. Properties given to Maven reach the tests: -Dmure.docker=required fails
          instead of skipping where there is no container engine. Engines are started from the first `dockerd` in the PATH. -->
-    <excludedGroups>ci | long-1 | long-2 | long-3 | long-4 | long-5 | long-6 | benchmark</excludedGroups>
+    <excludedGroups>ci | long | benchmark</excludedGroups>
     <!-- Most test JVMs exit before the C2 compiler pays off. -->
     <first.compiler.only>-XX:TieredStopAtLevel=1</first.compiler.only>
     <test.jvm.flags>${first.compiler.only} -XX:+UseSerialGC -XX:-CreateCoredumpOnCrash -XX:ErrorFile=/dev/stderr

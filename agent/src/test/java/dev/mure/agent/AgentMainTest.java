@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the command line, and the agent as a separate process. */
 @Order(1)
 @Timeout(300)
-@Tag("long-4")
+@Tag("long")
 @Tag("nodes")
 class AgentMainTest {
 

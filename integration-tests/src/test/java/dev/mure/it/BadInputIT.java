@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that invalid input yields a one-line error that names the problem and its location, exits with a non-zero code,
  * and changes nothing.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("clients")
 class BadInputIT {
 

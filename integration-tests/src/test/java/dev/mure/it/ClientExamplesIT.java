@@ -42,7 +42,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Runs the example programs in docs/clients.md and its reference page verbatim. Each connects to the leader, which is killed in the middle of
  * the update.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("clients")
 class ClientExamplesIT {
 

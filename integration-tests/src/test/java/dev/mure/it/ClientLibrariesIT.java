@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests Docker client libraries against a follower. */
-@Tag("long-1")
+@Tag("long")
 @Tag("clients")
 class ClientLibrariesIT {
 

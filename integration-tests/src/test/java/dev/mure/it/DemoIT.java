@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests that {@code mure demo} runs its script and leaves nothing behind, regardless of how it exits. */
-@Tag("long-1")
+@Tag("long")
 @Tag("lab")
 @Isolated("the demo needs an otherwise idle host")
 class DemoIT {

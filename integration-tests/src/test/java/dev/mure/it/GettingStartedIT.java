@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Follows a new user's first steps on separate hosts, running the printed commands verbatim. */
-@Tag("long-1")
+@Tag("long")
 @Tag("clients")
 class GettingStartedIT {
 

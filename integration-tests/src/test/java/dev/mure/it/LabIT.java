@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code mure lab} with commands as users would type them. */
-@Tag("long-3")
+@Tag("long")
 @Tag("lab")
 class LabIT {
 

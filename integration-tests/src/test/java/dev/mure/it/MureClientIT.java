@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the Java client library over TCP ports and Unix sockets. */
-@Tag("long-2")
+@Tag("long")
 @Tag("clients")
 class MureClientIT {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a notification reaches the real ntfy, although ntfy is down at first and the leader is killed. */
-@Tag("long-3")
+@Tag("long")
 @Tag("monitoring")
 class NotificationsIT {
     private static final String TOPIC = "secret-topic";

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests overlay networks on three hosts with real WireGuard, container engines and packet filters. */
 @Order(1)
-@Tag("long-2")
+@Tag("long")
 @Tag("networks")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeNetworksTest {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the rules for published ports on an isolated host with a real container engine and packet filter. */
-@Tag("long-2")
+@Tag("long")
 @Tag("networks")
 class PortRulesTest {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests backups and restores with restic, in a local repository and on an S3 server. */
-@Tag("long-2")
+@Tag("long")
 @Tag("volumes")
 class ResticBackupTest extends ResticTestBase {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests damage, locks, full disks and refusals, with the system's restic and with the newest. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
-@Tag("long-2")
+@Tag("long")
 @Tag("volumes")
 class ResticFaultsTest extends ResticTestBase {
 

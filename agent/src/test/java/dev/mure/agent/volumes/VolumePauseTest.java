@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests pauses, the command before a backup, and a move on a real engine. */
-@Tag("long-3")
+@Tag("long")
 @Tag("volumes")
 class VolumePauseTest extends VolumeTestBase {
 

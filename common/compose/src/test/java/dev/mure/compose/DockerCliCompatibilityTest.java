@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Uses the Docker CLI as an oracle for how compose files are interpreted. Skipped unless version 23 or newer is
  * installed.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("docker-api")
 class DockerCliCompatibilityTest {
     private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Drives the web UI's volumes page. It has its own cluster, because only containers have volumes. */
-@Tag("long-6")
+@Tag("long")
 @Tag("volumes")
 class VolumesPageIT {
 

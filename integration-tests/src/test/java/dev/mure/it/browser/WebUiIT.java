@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Drives the web UI of a real cluster as a user would, and verifies through the API what the UI shows and does. */
-@Tag("long-1")
+@Tag("long")
 @Tag("clients")
 class WebUiIT {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Docker CLI against a node's Docker socket, which combines the local engine's API with the swarm API. */
-@Tag("long-6")
+@Tag("long")
 @Tag("docker-api")
 class DockerSocketIT {
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * managers and two workers, each on its own host with an engine. The transcript is replayed last, because it changes
  * the cluster.
  */
-@Tag("long-4")
+@Tag("long")
 @Tag("docker-api")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DockerTranscriptIT {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that unmodified OpenTofu and Ansible are idempotent against Mure: a second run changes nothing. */
-@Tag("long-4")
+@Tag("long")
 @Tag("docker-api")
 class ProvisioningToolsIT {
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a remote Docker CLI over TLS, using the files and the instructions from
  * {@code mure swarm client-certificate --docker}.
  */
-@Tag("long-4")
+@Tag("long")
 @Tag("docker-api")
 class RemoteDockerClientIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Steps the clocks of all nodes outside the validity period of their certificates. */
-@Tag("long-5")
+@Tag("long")
 @Tag("security")
 class CertificateValidityIT {
 

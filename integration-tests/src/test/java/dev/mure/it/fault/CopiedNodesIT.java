@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Restores and clones the machines of nodes. */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 class CopiedNodesIT {
 

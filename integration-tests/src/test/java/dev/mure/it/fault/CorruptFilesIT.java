@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * report the problem and its remedy in one line, or start with the complete state. It must never start with partial
  * state.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("raft")
 class CorruptFilesIT {
 

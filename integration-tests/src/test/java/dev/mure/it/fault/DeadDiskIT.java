@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Has the disks of a worker hang, fail and lose power, with real engines and file systems. */
-@Tag("long-2")
+@Tag("long")
 @Tag("runtimes")
 class DeadDiskIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Has the disks of managers hang, fail and lose power, on real file systems, during a rollout and under load. */
-@Tag("long-4")
+@Tag("long")
 @Tag("raft")
 class DiskFaultsIT {
 

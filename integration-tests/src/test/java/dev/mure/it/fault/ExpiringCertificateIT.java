@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A manager's certificate nears expiry while the manager runs. Runs only on request, because a manager checks its
  * certificate only once a minute.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("security")
 class ExpiringCertificateIT {
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Kills and pauses manager processes. {@code integration-tests/chaos} covers the remaining faults and runs all of them
  * for longer.
  */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 class FaultsIT {
 

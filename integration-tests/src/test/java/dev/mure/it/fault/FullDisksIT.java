@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Fills a manager's disk, then frees the space. */
-@Tag("long-5")
+@Tag("long")
 @Tag("raft")
 class FullDisksIT {
 

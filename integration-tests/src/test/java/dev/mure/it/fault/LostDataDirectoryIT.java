@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * One of three managers loses its data directory or finds it corrupt. The others continue, and two commands replace the
  * manager.
  */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 class LostDataDirectoryIT {
 

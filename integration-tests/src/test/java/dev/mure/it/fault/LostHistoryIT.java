@@ -69,7 +69,7 @@ class LostHistoryIT {
     };
 
     @Test
-    @Tag("long-2")
+    @Tag("long")
     void aLossStaysKnownWhateverIsWrittenUntilItIsAccepted() throws IOException {
         Map<String, SortedSet<Long>> running = loseWritesThatOnlyM1Has();
         awaitOutput(m2, List.of("explain"), "history was lost", "a1", "no manager is known to have the lost changes");
@@ -101,7 +101,7 @@ class LostHistoryIT {
     }
 
     @Test
-    @Tag("long-3")
+    @Tag("long")
     void aNodeIsHeldOnlyWhileItCallsAndAcceptingRestoresTheQuorum() throws IOException {
         Map<String, SortedSet<Long>> running = loseWritesThatOnlyM1Has();
         awaitOutput(m2, List.of("node", "ls"), "held");
@@ -126,7 +126,7 @@ class LostHistoryIT {
     }
 
     @Test
-    @Tag("long-4")
+    @Tag("long")
     void managersOfThreeAgesAreRecoveredFromTheNewest() {
         NodeSnapshot oldest = snapshot(m1);
         cluster.control().create(Specs.service("e1", OLD_IMAGE, 0));

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Injects network partitions, packet loss, delay and connection resets, with each node on its own host. */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 @Order(1)
 class PartitionsIT {

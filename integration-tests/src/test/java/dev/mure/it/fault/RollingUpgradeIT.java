@@ -55,16 +55,10 @@ class RollingUpgradeIT {
         upgradeAndDowngrade(PreviousVersion.commits().getLast());
     }
 
-    @Test
-    @Tag("long-2")
-    void upgradesFromTheFirstRelease() throws IOException {
-        upgradeAndDowngrade(PreviousVersion.commits().getFirst());
-    }
-
     @ParameterizedTest
-    @MethodSource("intermediateReleases")
-    @Tag("long-3")
-    void upgradesFromAnIntermediateRelease(String commit) {
+    @MethodSource("olderReleases")
+    @Tag("long")
+    void upgradesFromAnOlderRelease(String commit) {
         upgradeAndDowngrade(commit);
     }
 
@@ -74,9 +68,9 @@ class RollingUpgradeIT {
         upgradeAndDowngrade(System.getProperty("mure.previous"));
     }
 
-    static List<String> intermediateReleases() throws IOException {
+    static List<String> olderReleases() throws IOException {
         List<String> commits = PreviousVersion.commits();
-        return commits.subList(1, commits.size() - 1);
+        return commits.subList(0, commits.size() - 1);
     }
 
     private static void upgradeAndDowngrade(String commit) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Kills the sender or the receiver while a lagging follower installs the leader's snapshot. */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 class SnapshotInstallIT {
 

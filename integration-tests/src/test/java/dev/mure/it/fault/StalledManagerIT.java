@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Blocks only the Raft port of a follower, which then still responds to the other managers but gets no entries. */
-@Tag("long-6")
+@Tag("long")
 @Tag("raft")
 class StalledManagerIT {
 

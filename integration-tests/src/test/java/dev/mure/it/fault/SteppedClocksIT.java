@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Steps the wall clock of a running manager. */
-@Tag("long-5")
+@Tag("long")
 @Tag("raft")
 class SteppedClocksIT {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Changes the port and the service behind a domain under load. The image {@code redis} never listens. */
-@Tag("long-3")
+@Tag("long")
 @Tag("domains")
 class DomainTargetsIT {
 

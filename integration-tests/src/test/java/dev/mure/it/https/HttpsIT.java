@@ -65,7 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Sends unmodified clients through an agent's HTTPS port. The name {@code localhost} needs no DNS. */
-@Tag("long-1")
+@Tag("long")
 @Tag("domains")
 @ResourceLock(RequestLoad.EXCLUSIVE)
 class HttpsIT {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks a node as a load balancer does, while the operator changes the cluster. */
-@Tag("long-3")
+@Tag("long")
 @Tag("domains")
 class LoadBalancerIT {
 

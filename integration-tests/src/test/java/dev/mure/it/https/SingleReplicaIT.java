@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Updates the only task of a service stop-first, while it has requests that never end. */
-@Tag("long-3")
+@Tag("long")
 @Tag("domains")
 class SingleReplicaIT {
 

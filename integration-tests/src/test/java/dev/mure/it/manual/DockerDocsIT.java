@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code mure swarm init}.
  */
 @Order(1)
-@Tag("long-6")
+@Tag("long")
 @Tag("docker-api")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs a dedicated host")
 class DockerDocsIT {

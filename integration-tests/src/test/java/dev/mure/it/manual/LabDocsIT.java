@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the commands of the tutorials for a reader who has only {@code mure} and {@code curl}. */
-@Tag("long-3")
+@Tag("long")
 @Tag("lab")
 class LabDocsIT {
 

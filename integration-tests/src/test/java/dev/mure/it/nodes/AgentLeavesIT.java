@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests nodes that leave through {@code mure swarm leave}, run on the node itself. */
-@Tag("long-5")
+@Tag("long")
 @Tag("nodes")
 class AgentLeavesIT {
 

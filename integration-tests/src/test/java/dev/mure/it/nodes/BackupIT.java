@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a backup restores the cluster after all managers and their data directories are lost, and that running
  * tasks keep running.
  */
-@Tag("long-5")
+@Tag("long")
 @Tag("raft")
 class BackupIT {
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code mure swarm leave} on a node whose manager has not yet learned of its demotion. */
-@Tag("long-6")
+@Tag("long")
 @Tag("nodes")
 class DemotedNodeLeavesIT {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests an agent whose JDK files are replaced by an upgrade. */
 @Timeout(300)
-@Tag("long-1")
+@Tag("long")
 @Tag("upgrade")
 class JdkReplacedIT {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * Restarts a manager with the settings from before its previous start, which are also those that most of its log
  * records. The port stands in for the version too.
  */
-@Tag("long-6")
+@Tag("long")
 @Tag("nodes")
 class ManagerAddressRevertedIT {
 

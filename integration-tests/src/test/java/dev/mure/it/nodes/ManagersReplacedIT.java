@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests managers that fail permanently and are replaced, and managers that leave. */
-@Tag("long-6")
+@Tag("long")
 @Tag("nodes")
 class ManagersReplacedIT {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests how managers join a cluster. */
-@Tag("long-6")
+@Tag("long")
 @Tag("nodes")
 class MembershipIT {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Kills or pauses two of three managers. The third must report the loss of quorum immediately, and still serve stale
  * reads.
  */
-@Tag("long-5")
+@Tag("long")
 @Tag("raft")
 class QuorumLostIT {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests forced recovery after two of three managers are permanently lost: the third forms a new cluster, and no
  * container stops.
  */
-@Tag("long-5")
+@Tag("long")
 @Tag("raft")
 class RecoverIT {
 

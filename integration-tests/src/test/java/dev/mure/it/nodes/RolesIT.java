@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests promotion and demotion of nodes while services run on them. */
-@Tag("long-6")
+@Tag("long")
 @Tag("nodes")
 class RolesIT {
 

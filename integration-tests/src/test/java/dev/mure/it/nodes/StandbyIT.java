@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests restarting a worker's standby manager with flags that have become obsolete. */
-@Tag("long-5")
+@Tag("long")
 @Tag("nodes")
 class StandbyIT {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests autolock: managers must be unlocked after a restart. */
-@Tag("long-1")
+@Tag("long")
 @Tag("security")
 class AutolockIT {
 

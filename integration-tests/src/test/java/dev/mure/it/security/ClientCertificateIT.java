@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests remote operators who connect over TLS to a real follower, which forwards their calls to the leader. */
-@Tag("long-1")
+@Tag("long")
 @Tag("security")
 class ClientCertificateIT {
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests that no secret appears in plaintext in a manager's files or logs, across key rotation, restarts, replacement
  * and recovery.
  */
-@Tag("long-6")
+@Tag("long")
 @Tag("security")
 class EncryptedStorageIT {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Rotates the cluster's root certificate under load, while an agent is down, and kills the leader during the rotation.
  */
-@Tag("long-6")
+@Tag("long")
 @Tag("security")
 class RootRotationIT {
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests updating a secret while the leader is killed, and that the secret is readable in its containers and nowhere
  * else.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("security")
 class SecretsIT {
 

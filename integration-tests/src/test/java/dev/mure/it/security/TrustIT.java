@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which nodes are admitted to a cluster, and the errors that rejected nodes report. */
-@Tag("long-3")
+@Tag("long")
 @Tag("security")
 class TrustIT {
 

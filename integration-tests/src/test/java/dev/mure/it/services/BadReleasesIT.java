@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs some rows of the manager's {@code BadReleasesTest} on a real engine. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on its own host")
-@Tag("long-6")
+@Tag("long")
 @Tag("services")
 class BadReleasesIT {
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * registry. Runs in the part of CI that installs the newer engine.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-1")
+@Tag("long")
 @Tag("images")
 class BuildAndDeployIT {
 

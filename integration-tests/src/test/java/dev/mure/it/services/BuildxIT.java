@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Deploys from sources with the real Buildx. Runs in the part of CI that installs the newer engine. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs the newer engine")
 @EnabledIf("hasEngine")
-@Tag("long-1")
+@Tag("long")
 @Tag("images")
 class BuildxIT {
 

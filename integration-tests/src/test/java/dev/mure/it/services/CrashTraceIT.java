@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a crash can be found after its task and its container are gone. */
-@Tag("long-6")
+@Tag("long")
 @Tag("services")
 class CrashTraceIT {
 

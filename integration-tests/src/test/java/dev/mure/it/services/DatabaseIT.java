@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * acknowledged key is ever lost.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
-@Tag("long-5")
+@Tag("long")
 @Tag("volumes")
 class DatabaseIT {
 

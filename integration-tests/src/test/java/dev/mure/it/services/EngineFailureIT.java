@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engine")
-@Tag("long-6")
+@Tag("long")
 @Tag("runtimes")
 class EngineFailureIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests {@code mure explain} end to end with real failures, whose messages originate in agents and managers. */
-@Tag("long-1")
+@Tag("long")
 @Tag("services")
 class ExplainIT {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Runs the commands that {@code mure explain} suggests, verbatim and in the state that they are meant for, and checks
  * that they fix the problem.
  */
-@Tag("long-2")
+@Tag("long")
 @Tag("services")
 class ExplainRemediationIT {
 

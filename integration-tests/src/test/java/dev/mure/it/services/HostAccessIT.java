@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Deploys a compose file with host settings and a relative bind mount to a real engine. */
-@Tag("long-6")
+@Tag("long")
 @Tag("security")
 class HostAccessIT {
     private static final String COMPOSE_FILE = """

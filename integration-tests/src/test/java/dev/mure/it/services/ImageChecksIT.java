@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the checks of images that are built for another architecture or declare volumes or a health check, both from a
  * real registry and loaded locally.
  */
-@Tag("long-4")
+@Tag("long")
 @Tag("images")
 class ImageChecksIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests that a job reaches all its completions despite disruptions, runs each exactly once, and never exceeds its
  * concurrency limit.
  */
-@Tag("long-1")
+@Tag("long")
 @Tag("services")
 class JobIT {
 

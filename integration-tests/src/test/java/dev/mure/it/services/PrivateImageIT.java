@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests services whose image is available only from a password-protected registry. */
-@Tag("long-4")
+@Tag("long")
 @Tag("images")
 class PrivateImageIT {
 

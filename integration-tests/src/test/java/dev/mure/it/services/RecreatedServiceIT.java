@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Removes a service and recreates it immediately, while its old task is still stopping. */
-@Tag("long-6")
+@Tag("long")
 @Tag("services")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "mounts a directory of the test")
 class RecreatedServiceIT {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * engine is available, otherwise processes.
  */
 @Order(1)
-@Tag("long-1")
+@Tag("long")
 @Tag("services")
 class RolloutControlIT {
 

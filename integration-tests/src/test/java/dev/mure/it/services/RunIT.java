@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code mure run} on both runtimes: the agent a1 has an engine, and a2 runs plain processes. */
-@Tag("long-5")
+@Tag("long")
 @Tag("services")
 class RunIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

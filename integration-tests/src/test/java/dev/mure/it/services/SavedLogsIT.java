@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Searches the logs of tasks that are long gone, on real engines. */
-@Tag("long-3")
+@Tag("long")
 @Tag("services")
 class SavedLogsIT {
 

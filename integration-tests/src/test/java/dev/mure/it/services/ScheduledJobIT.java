@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that the leader's real clock starts a scheduled job, and that the next leader does not start it again. */
-@Tag("long-3")
+@Tag("long")
 @Tag("services")
 class ScheduledJobIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deploys realistic stack files with the Docker CLI, and a stack with a migration job with the Mure CLI. */
-@Tag("long-1")
+@Tag("long")
 @Tag("services")
 class StackFilesIT {
 

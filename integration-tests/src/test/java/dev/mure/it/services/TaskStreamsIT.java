@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests logs, exec and port forwarding while managers, agents and clients are killed. */
-@Tag("long-5")
+@Tag("long")
 @Tag("services")
 class TaskStreamsIT {
 

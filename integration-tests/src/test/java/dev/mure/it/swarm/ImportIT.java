@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * kernel has, so the tests reach Swarm's tasks through host ports.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-1")
+@Tag("long")
 @Tag("docker-api")
 class ImportIT {
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Restarts an agent's system service, as an upgrade does. */
-@Tag("long-6")
+@Tag("long")
 @Tag("networks")
 class AgentRestartedIT {
 

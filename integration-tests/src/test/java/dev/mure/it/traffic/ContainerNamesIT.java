@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * worker.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-5")
+@Tag("long")
 @Tag("networks")
 class ContainerNamesIT {
 

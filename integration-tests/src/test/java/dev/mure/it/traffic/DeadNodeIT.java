@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the connections through a surviving node to a node that dies, or only seems to. */
-@Tag("long-4")
+@Tag("long")
 @Tag("networks")
 class DeadNodeIT {
 

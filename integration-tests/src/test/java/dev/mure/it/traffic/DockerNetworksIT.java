@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Docker CLI and Compose with overlay networks, through the Docker sockets of a manager and a worker. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-5")
+@Tag("long")
 @Tag("networks")
 class DockerNetworksIT {
 

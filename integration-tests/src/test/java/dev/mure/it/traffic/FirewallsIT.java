@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Breaks the network of two hosts with real firewall rules, and repairs it as {@code explain} and the manual say. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-3")
+@Tag("long")
 @Tag("networks")
 class FirewallsIT {
 

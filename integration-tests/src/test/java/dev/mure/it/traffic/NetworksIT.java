@@ -31,7 +31,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Tests services that reach each other by name, on three hosts with an engine each. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-5")
+@Tag("long")
 @Tag("networks")
 @ResourceLock(RequestLoad.EXCLUSIVE)
 class NetworksIT {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs an unmodified Prometheus with its Swarm service discovery and the alert rules from the manual. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-6")
+@Tag("long")
 @Tag("docker-api")
 class PrometheusIT {
 

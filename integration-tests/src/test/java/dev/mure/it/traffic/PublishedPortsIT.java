@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Sends continuous requests to a service's published port on each of three hosts. */
-@Tag("long-6")
+@Tag("long")
 @Tag("networks")
 @ResourceLock(RequestLoad.EXCLUSIVE)
 class PublishedPortsIT {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Runs rolling updates under load behind an unmodified Traefik, which discovers tasks by polling the Docker API. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-5")
+@Tag("long")
 @Tag("docker-api")
 @ResourceLock(RequestLoad.EXCLUSIVE)
 class TraefikIT {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * notice. {@code -Dmure.seed=N} sets the order, and {@code -Dmure.backup.rounds=N} how often each step is taken.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs two engines")
-@Tag("long-6")
+@Tag("long")
 @Tag("volumes")
 class BackupHistoryIT {
 

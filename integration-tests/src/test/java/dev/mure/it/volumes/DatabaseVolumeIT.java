@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Moves, backs up and restores a PostgreSQL database of 1 GB under {@code pgbench}, on three engines. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
-@Tag("long-1")
+@Tag("long")
 @Tag("volumes")
 class DatabaseVolumeIT {
 

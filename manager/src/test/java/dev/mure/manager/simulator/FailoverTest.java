@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Kills the leader at every step of a rollout, with every prefix of its last decision surviving. The decisions for each
  * slot and for the rollout must equal those of an undisturbed run, apart from times and ids.
  */
-@Tag("long-3")
+@Tag("long")
 @Tag("services")
 class FailoverTest {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * {@code -Dmure.sim.seed=N} replays one with a readable trace.
  */
 @Isolated("runs its histories on all cores")
-@Tag("long-4")
+@Tag("long")
 @Tag("volumes")
 class MoveSimulationTest {
 

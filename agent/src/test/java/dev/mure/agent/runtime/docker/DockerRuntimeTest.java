@@ -264,7 +264,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    @Tag("long-1")
+    @Tag("long")
     void waitsForManyContainersConcurrently() throws Exception {
         int count = 30;
         List<ContainerRef> containers = new java.util.ArrayList<>();

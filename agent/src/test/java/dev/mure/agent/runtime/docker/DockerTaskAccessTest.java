@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-@Tag("long-1")
+@Tag("long")
 @Tag("runtimes")
 class DockerTaskAccessTest extends TaskAccessContract {
 

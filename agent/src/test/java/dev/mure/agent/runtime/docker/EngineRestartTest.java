@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(1)
 @Timeout(180)
-@Tag("long-3")
+@Tag("long")
 @Tag("runtimes")
 class EngineRestartTest {
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests images in a registry that requires a login, on an engine that has not pulled any of them. */
-@Tag("long-2")
+@Tag("long")
 @Tag("images")
 class PrivateImagesTest {
 

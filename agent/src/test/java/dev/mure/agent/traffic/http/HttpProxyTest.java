@@ -420,7 +420,7 @@ class HttpProxyTest extends HttpProxyFixture {
     }
 
     @Test
-    @Tag("long-1")
+    @Tag("long")
     void aRequestWaitsLongerForATaskThanAConnectionToAPublishedPort() throws Exception {
         blockSuccessor("a");
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests backups through a real gRPC server. */
-@Tag("long-1")
+@Tag("long")
 @Tag("raft")
 class ClusterBackupTest {
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Order(1)
 @Timeout(120)
-@Tag("long-2")
+@Tag("long")
 @Tag("security")
 class DataKeyRotationTest {
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Order(1)
 @Timeout(120)
-@Tag("long-3")
+@Tag("long")
 @Tag("raft")
 class ForcedRecoveryTest {
 

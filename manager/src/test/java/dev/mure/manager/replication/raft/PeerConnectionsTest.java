@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-@Tag("long-2")
+@Tag("long")
 @Tag("raft")
 class PeerConnectionsTest {
 

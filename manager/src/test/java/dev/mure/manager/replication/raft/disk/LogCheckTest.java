@@ -50,7 +50,7 @@ class LogCheckTest {
     }
 
     @Test
-    @Tag("long-1")
+    @Tag("long")
     void detectsEveryBitFlipInAppliedEntries() throws Exception {
         byte[] closed = write("log_0-2", segment(0, 3));
         byte[] open = write("log_inprogress_3", padded(segment(3, 2)));

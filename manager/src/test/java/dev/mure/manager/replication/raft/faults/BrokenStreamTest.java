@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * test causes many.
  */
 @Timeout(120)
-@Tag("long-1")
+@Tag("long")
 @Tag("raft")
 class BrokenStreamTest {
 

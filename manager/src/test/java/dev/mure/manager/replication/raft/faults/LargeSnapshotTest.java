@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that follower repeatedly loses its quorum.
  */
 @Timeout(120)
-@Tag("long-2")
+@Tag("long")
 @Tag("raft")
 class LargeSnapshotTest {
 

@@ -40,7 +40,7 @@ class LongPauseTest {
 
     /** The threshold must exceed the pauses of a busy host, which would close the server before the test does. */
     @Test
-    @Tag("long-2")
+    @Tag("long")
     void theProcessExitsWhenRatisClosesItsServer() throws Exception {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ofSeconds(15))) {
             assertThat(member.commit(10)).isTrue();
@@ -50,7 +50,7 @@ class LongPauseTest {
     }
 
     @Test
-    @Tag("long-2")
+    @Tag("long")
     void survivesAPauseOfMoreThanAMinute() throws Exception {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ZERO)) {
             assertThat(member.commit(10)).isTrue();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that followers are notified of a commit immediately. */
 @Timeout(120)
-@Tag("long-3")
+@Tag("long")
 @Tag("raft")
 class PeerLogAppenderTest {
 

@@ -1,6 +1,7 @@
 package dev.mure.agent.dns;
 
 import dev.mure.agent.dns.NetworkZone.Member;
+import dev.mure.agent.dns.NetworkZone.NamedTask;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.AttachedContainer;
@@ -31,12 +32,13 @@ import java.util.stream.Stream;
  * @param networks all networks, ordered by name; if several have a name, the first wins
  * @param callers every known task and standalone container, by each of its addresses
  * @param stackServices the lower-case names of services that belong to stacks
+ * @param stackHostnames the host names of each stack's tasks, including unreachable ones
  * @param servers the upstream name servers configured for a task on this node, by each of the task's addresses; does
  *     not include the host's name servers
  * @param mesh the range of the nodes' mesh addresses; empty if no network has ever existed
  */
 public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, Set<String> stackServices,
-        Map<String, List<String>> servers, Optional<AddressRange> mesh) {
+        Map<String, Set<String>> stackHostnames, Map<String, List<String>> servers, Optional<AddressRange> mesh) {
 
     /**
      * A task or a standalone container that sends queries.
@@ -88,7 +90,20 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
         localTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
                 .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
                         task.getSpec().getContainer().getDns().getNameserversList())));
-        return new DnsTable(networks, callers, stackServices, servers, AddressRange.parse(mesh.getSubnet()));
+        return new DnsTable(networks, callers, stackServices, stackHostnames(routes), servers,
+                AddressRange.parse(mesh.getSubnet()));
+    }
+
+    private static Map<String, Set<String>> stackHostnames(Collection<Route> routes) {
+        Map<String, Set<String>> byStack = new HashMap<>();
+        for (Route route : routes) {
+            if (!route.getStack().isEmpty()) {
+                Set<String> names = byStack.computeIfAbsent(route.getStack(), _ -> new HashSet<>());
+                Stream.of(route.getTargetsList(), route.getStartingList(), route.getDisconnectedList())
+                        .flatMap(List::stream).forEach(task -> names.add(task.getHostname()));
+            }
+        }
+        return byStack;
     }
 
     DnsResult lookUp(String clientAddress, String name) {
@@ -107,6 +122,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
         return ServiceDnsName.parse(normalized).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
                 .or(() -> visible.stream().map(network -> network.containers().get(normalized)).filter(Objects::nonNull)
                         .findFirst().map(List::copyOf))
+                .or(() -> resolveHostname(caller, normalized))
                 .<DnsResult>map(DnsResult.Addresses::new)
                 .orElseGet(() -> resolveExternal(clientAddress, caller));
     }
@@ -122,8 +138,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                     firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack));
             // A service with the same alias must not replace the stack's own service, even if the caller shares no
             // network with the latter.
-            if (!sameStack.isEmpty()
-                    || stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + query.service())) {
+            if (!sameStack.isEmpty() || isServiceOfStack(caller, query.service())) {
                 members = sameStack;
             }
         }
@@ -131,6 +146,28 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
         return addresses.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT
                 ? Optional.empty()
                 : Optional.of(addresses);
+    }
+
+    private boolean isServiceOfStack(Caller caller, String name) {
+        return stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + name);
+    }
+
+    /**
+     * Returns the ready tasks with a host name, or else the starting ones. A name that the caller's stack uses never
+     * leads to another stack.
+     */
+    private Optional<List<String>> resolveHostname(Caller caller, String name) {
+        boolean ownStackOnly =
+                isServiceOfStack(caller, name) || stackHostnames.getOrDefault(caller.stack, Set.of()).contains(name);
+        for (NetworkZone network : caller.networks) {
+            List<NamedTask> tasks = network.tasksNamed(name).stream()
+                    .filter(task -> !ownStackOnly || task.stack().equals(caller.stack)).toList();
+            if (!tasks.isEmpty()) {
+                List<NamedTask> ready = tasks.stream().filter(NamedTask::ready).toList();
+                return Optional.of((ready.isEmpty() ? tasks : ready).stream().map(NamedTask::address).toList());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns the matching services of the caller's first network that has any. */

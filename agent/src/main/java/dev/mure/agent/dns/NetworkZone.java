@@ -25,13 +25,17 @@ import java.util.stream.Stream;
  *
  * @param services by lower-case name and alias; services may share an alias
  * @param containers addresses of standalone containers by lower-case name and alias
+ * @param tasks the tasks that have host names, by those names
  * @param hosts host names by address
  */
 record NetworkZone(String id, AddressRange range, boolean internal, Map<String, List<Member>> services,
-        Map<String, Set<String>> containers, Map<String, String> hosts) {
+        Map<String, Set<String>> containers, Map<String, List<NamedTask>> tasks, Map<String, String> hosts) {
 
     /** Not every container name is valid in a DNS response. */
     private static final Pattern HOST_NAME = Pattern.compile("(?=.{1,253}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
+
+    /** A task with a host name, and its address in this network. */
+    record NamedTask(String stack, String address, boolean ready) {}
 
     /** A service in this network. */
     record Member(Route route, RouteNetwork network) {
@@ -62,7 +66,7 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
     static Optional<NetworkZone> of(MeshNetwork network, Collection<Route> routes) {
         return AddressRange.parse(network.getNetwork().getSubnet()).map(range -> {
             NetworkZone zone = new NetworkZone(network.getId(), range, network.getNetwork().getInternal(),
-                    new HashMap<>(), new HashMap<>(), new HashMap<>());
+                    new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
             routes.forEach(zone::add);
             return zone;
         });
@@ -70,6 +74,10 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
 
     List<Member> servicesNamed(String name) {
         return services.getOrDefault(name, List.of());
+    }
+
+    List<NamedTask> tasksNamed(String hostname) {
+        return tasks.getOrDefault(hostname, List.of());
     }
 
     private void add(Route route) {
@@ -95,11 +103,23 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
         Stream.concat(member.route.getStartingList().stream(), member.route.getTargetsList().stream())
                 .forEach(task -> member.addresses(List.of(task)).forEach(
                         address -> hosts.put(address, service + "." + task.getSlot() + "." + task.getTaskId())));
+        addHostnames(member, member.route.getTargetsList(), true);
+        addHostnames(member, member.route.getStartingList(), false);
         if (!member.network.getVirtualIp().isEmpty()) {
             hosts.put(member.network.getVirtualIp(), service);
         }
         Stream.concat(Stream.of(service), member.network.getAliasesList().stream())
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .forEach(name -> services.computeIfAbsent(name, _ -> new ArrayList<>()).add(member));
+    }
+
+    private void addHostnames(Member member, List<RouteTarget> targets, boolean ready) {
+        for (RouteTarget task : targets) {
+            if (!task.getHostname().isEmpty()) {
+                member.addresses(List.of(task))
+                        .forEach(address -> tasks.computeIfAbsent(task.getHostname(), _ -> new ArrayList<>())
+                                .add(new NamedTask(member.route.getStack(), address, ready)));
+            }
+        }
     }
 }

@@ -10,6 +10,7 @@ import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.ContainerEndpoint;
 import dev.mure.v1.Mesh;
+import dev.mure.v1.RouteTarget;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -222,6 +223,52 @@ class DnsTableTest {
                                 ContainerEndpoint.newBuilder().setNetworkId("vault").setAddress("127.65.3.2")))
                         .addContainers(container("sealed", "vault", "127.65.2.2"))
                         .addContainers(container("proxy", "vault", "127.65.2.3").setLocalGateway(true))))
+                .build();
+
+        assertThat(resolve(all, client, name)).isEqualTo(result);
+    }
+
+    private static RouteTarget named(String hostname, String network, String address) {
+        return task(1, address(network, address)).toBuilder().setHostname(hostname).build();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // Ready tasks come before starting ones.
+        "127.64.1.1, ETCD1., 127.64.1.1",
+        "127.64.1.1, etcd2,  127.64.1.3",
+        // Services and containers come first, even a service without tasks.
+        "127.64.1.1, idle,   ''",
+        "127.64.1.1, plain,  127.64.3.1",
+        // A stack's own name never leads to another stack, even if its task is out of reach.
+        "127.64.2.1, etcd1,  127.64.2.1",
+        "127.64.1.1, etcd3,  elsewhere",
+        "127.64.1.1, keys,   elsewhere",
+        "127.64.2.1, etcd2,  127.64.1.3",
+        "127.64.3.1, etcd1,  127.64.1.1 127.64.2.1",
+        // Other networks are not visible.
+        "127.64.1.1, safe,   elsewhere",
+    })
+    void resolvesHostnamesOfTasks(String client, String name, String result) {
+        DnsTable all = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .network("vault", "127.65.0.0/18", true)
+                .service(route("test_etcd", attachment("shop", "")).setStack("test")
+                        .addTargets(named("etcd1", "shop", "127.64.1.1"))
+                        .addStarting(named("etcd1", "shop", "127.64.1.2"))
+                        .addStarting(named("etcd2", "shop", "127.64.1.3"))
+                        .addDisconnected(named("etcd3", "shop", "127.64.1.4"))
+                        .addTargets(named("idle", "shop", "127.64.1.5"))
+                        .addTargets(named("plain", "shop", "127.64.1.6")))
+                .service(route("test_keys", attachment("vault", "", "keys")).setStack("test")
+                        .addTargets(named("safe", "vault", "127.65.1.1")))
+                .service(route("live_etcd", attachment("shop", "")).setStack("live")
+                        .addTargets(named("etcd1", "shop", "127.64.2.1"))
+                        .addTargets(named("etcd3", "shop", "127.64.2.2"))
+                        .addTargets(named("keys", "shop", "127.64.2.3")))
+                .service(route("idle", attachment("shop", "")))
+                .service(route("").setContainers(
+                        AttachedContainers.newBuilder().addContainers(container("plain", "shop", "127.64.3.1"))))
                 .build();
 
         assertThat(resolve(all, client, name)).isEqualTo(result);

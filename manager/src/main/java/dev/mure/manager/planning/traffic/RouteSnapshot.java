@@ -5,6 +5,7 @@ import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.spec.TaskHostnames;
 import dev.mure.v1.Domain;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.RemovedNode;
@@ -30,14 +31,16 @@ import java.util.stream.Collectors;
  *
  * @param services the routes by service id, including those of {@link NodeRoutes} and {@link HostRoutes}
  * @param removedNodes the ids of removed nodes
+ * @param nodeNames the names that the routes withhold as host names of tasks; empty without networks, and not sent
  */
-public record RouteSnapshot(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
+public record RouteSnapshot(Map<String, Route> services, List<String> removedNodes, Mesh mesh, Set<String> nodeNames) {
 
-    public static final RouteSnapshot NONE = new RouteSnapshot(Map.of(), List.of(), Mesh.getDefaultInstance());
+    public static final RouteSnapshot NONE =
+            new RouteSnapshot(Map.of(), List.of(), Mesh.getDefaultInstance(), Set.of());
 
     /** Returns the routes for an agent that does not support stored network layouts. */
     public RouteSnapshot withoutLayouts() {
-        return new RouteSnapshot(services, removedNodes, NetworkLayouts.forOlderAgents(mesh));
+        return new RouteSnapshot(services, removedNodes, NetworkLayouts.forOlderAgents(mesh), nodeNames);
     }
 
     /** Returns the routes for an agent that does not support domains. */
@@ -47,7 +50,7 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                 .collect(Collectors.toMap(Route::getServiceId, route -> route.getDomainsCount() == 0
                         ? route
                         : route.toBuilder().clearDomains().clearShare().build()));
-        return new RouteSnapshot(supported, removedNodes, mesh);
+        return new RouteSnapshot(supported, removedNodes, mesh, nodeNames);
     }
 
     /**
@@ -67,7 +70,7 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                 }
             }
         }
-        return new RouteSnapshot(locked, removedNodes, mesh);
+        return new RouteSnapshot(locked, removedNodes, mesh, nodeNames);
     }
 
     /** True if the nodes have to answer a probe or an ACME challenge. */
@@ -78,14 +81,24 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     /** Returns this snapshot updated for a state change. */
     public RouteSnapshot after(ClusterState state, StateDelta delta) {
         boolean cluster = delta.restored() || delta.cluster();
-        return new RouteSnapshot(servicesAfter(state, delta),
-                cluster ? removedNodes(state) : removedNodes,
-                cluster || !delta.nodes().isEmpty() || !delta.objects().isEmpty() ? MeshView.of(state) : mesh);
+        Mesh newMesh = mesh;
+        Set<String> newNames = nodeNames;
+        if (cluster || !delta.nodes().isEmpty() || !delta.objects().isEmpty()) {
+            newMesh = MeshView.of(state);
+            newNames = newMesh.getNetworksCount() == 0 ? Set.of() : TaskHostnames.of(state.nodes()).nodeNames();
+        }
+        Set<String> affected = affectedRouteIds(state, delta);
+        if (!newNames.equals(nodeNames)) {
+            state.services().stream().filter(service -> ServiceRoutes.hasHostnames(state, service))
+                    .forEach(service -> affected.add(service.getId()));
+        }
+        return new RouteSnapshot(servicesAfter(state, delta, affected), cluster ? removedNodes(state) : removedNodes,
+                newMesh, newNames);
     }
 
-    private Map<String, Route> servicesAfter(ClusterState state, StateDelta delta) {
+    private Map<String, Route> servicesAfter(ClusterState state, StateDelta delta, Set<String> affected) {
         Map<String, Optional<Route>> changed = new HashMap<>();
-        for (String routeId : affectedRouteIds(state, delta)) {
+        for (String routeId : affected) {
             addIfChanged(state, routeId, changed);
         }
         if (changesDomains(changed)) {

@@ -4,10 +4,12 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.TaskHostnames;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -21,7 +23,9 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Derives from the state the route from a service's published ports, domains and networks to its tasks. */
@@ -52,23 +56,26 @@ public final class ServiceRoutes {
                 .addAllDomains(ServiceDomain.servedBy(state, service))
                 .addAllNetworks(networks);
         TaskTargets targets = new TaskTargets(state, service);
+        Function<Task, String> hostnames = hostnames(state, service);
         boolean hasLiveTasks = false;
         for (Task task : state.tasksOfService(service.getId())) {
             Optional<Node> node = state.node(task.getNodeId());
             if (node.isEmpty() || !TaskStates.isAddressable(task, service)) {
                 continue;
             }
+            String hostname = hostnames.apply(task);
             boolean isServing = TaskStates.isRoutable(task, node.get());
             if (TaskStates.isProxying(node.get())) {
                 hasLiveTasks |= TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
                 if (isServing) {
-                    route.addTargets(target(service, task, node.get(), targets));
+                    route.addTargets(target(service, task, node.get(), targets).setHostname(hostname));
                 } else if (isStarting(task)) {
                     route.addStarting(RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
-                            .addAllAddresses(task.getAddressesList()));
+                            .addAllAddresses(task.getAddressesList()).setHostname(hostname));
                 }
             } else if (isServing && node.get().getState() == NodeState.NODE_STATE_DOWN) {
-                route.addDisconnected(target(service, task, node.get(), targets).clearTrafficAddress());
+                route.addDisconnected(
+                        target(service, task, node.get(), targets).setHostname(hostname).clearTrafficAddress());
             }
         }
         state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
@@ -77,6 +84,27 @@ public final class ServiceRoutes {
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getDisconnectedCount() == 0 || hasLiveTasks)).build();
+    }
+
+    /** True if the service's route may have host names. */
+    static boolean hasHostnames(ClusterState state, Service service) {
+        return state.revisionsOf(service.getId()).stream()
+                .anyMatch(revision -> !revision.getTask().getContainer().getHostname().isEmpty());
+    }
+
+    /** Returns a function that gives the host name by which a task resolves, or an empty string. */
+    private static Function<Task, String> hostnames(ClusterState state, Service service) {
+        if (!hasHostnames(state, service)) {
+            return _ -> "";
+        }
+        TaskHostnames rule = TaskHostnames.of(state.nodes());
+        return task -> {
+            if (task.getAddressesCount() == 0 || TaskStates.isTerminal(task)) {
+                return "";
+            }
+            String hostname = ExpandedSpec.hostname(state, task);
+            return rule.resolves(hostname) ? hostname.toLowerCase(Locale.ROOT) : "";
+        };
     }
 
     /**

@@ -38,6 +38,13 @@ public final class ExpandedSpec {
                 : withResources(expanded, task.getGenericResourcesList());
     }
 
+    /** Returns a task's expanded host name; empty if its spec sets none. */
+    public static String hostname(ClusterState state, Task task) {
+        String hostname = state.revision(task.getServiceId(), task.getRevision())
+                .map(revision -> revision.getTask().getContainer().getHostname()).orElse("");
+        return ContainerSettings.hostname(expand(state, task, hostname));
+    }
+
     /** Follows the expansion, because a template can insert a label's value. */
     private static TaskSpec withPrintableHostname(TaskSpec spec) {
         String hostname = ContainerSettings.hostname(spec.getContainer().getHostname());

@@ -8,6 +8,7 @@ import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
 import dev.mure.v1.TargetChanges;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,7 +27,7 @@ class RouteSnapshotTest {
 
     private static RouteSnapshot snapshot(Route.Builder... routes) {
         return new RouteSnapshot(Stream.of(routes).collect(Collectors.toMap(Route.Builder::getServiceId,
-                Route.Builder::build)), List.of(), Mesh.getDefaultInstance());
+                Route.Builder::build)), List.of(), Mesh.getDefaultInstance(), Set.of());
     }
 
     @Test

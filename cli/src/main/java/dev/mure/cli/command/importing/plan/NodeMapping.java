@@ -6,6 +6,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.UpdateNodeRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ final class NodeMapping {
 
     Optional<Node> mureNode(String swarmId) {
         return Optional.ofNullable(bySwarmId.get(swarmId));
+    }
+
+    Collection<Node> mureNodes() {
+        return byId.values();
     }
 
     Optional<SwarmNode> swarmNode(String swarmId) {

@@ -3,7 +3,10 @@ package dev.mure.cli.command.importing.plan;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.features.Feature;
 import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.SpecTemplates;
+import dev.mure.spec.TaskHostnames;
 import dev.mure.v1.Mount;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
@@ -59,6 +62,7 @@ final class SwarmServiceInspector {
                         .addRisk(withServiceName(
                                 "Mure does not support " + field + ", and would run the service without it")));
         spec.getTask().getContainer().getMountsList().forEach(mount -> checkMount(mount, nodes));
+        checkHostname();
         return Optional.of(new ServiceMove(service, nodes, nodeMapping.names(nodes), finished));
     }
 
@@ -127,15 +131,51 @@ final class SwarmServiceInspector {
 
     private void checkTemplate(String source, List<String> nodes) {
         boolean bySlot = source.contains(".Task.Slot");
-        boolean renumbered = !running.isEmpty() && running.getLast().slot() != running.size();
         boolean renamed = nodes.stream().flatMap(node -> nodeMapping.swarmNode(node).stream())
                 .anyMatch(node -> !nodeMapping.name(node.id()).equals(node.hostname()));
-        if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && renumbered)
+        if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && isRenumbered())
                 || (source.contains(".Node.Hostname") && renamed)) {
             findings.addRisk(
                     withServiceName(source + " expands differently in Mure, so tasks would not find their data"));
         }
         PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
+    }
+
+    private boolean isRenumbered() {
+        return !running.isEmpty() && running.getLast().slot() != running.size();
+    }
+
+    /** Warns of a host name by which other tasks reach this service in the swarm, but would not in Mure. */
+    private void checkHostname() {
+        String hostname = spec.getTask().getContainer().getHostname();
+        if (hostname.isEmpty() || swarm.overlaysOf(List.of(service)).isEmpty()) {
+            return;
+        }
+        String subject = withServiceName("its hostname " + hostname);
+        TaskHostnames rule = TaskHostnames.of(nodeMapping.mureNodes());
+        if (!running.stream().allMatch(task -> rule.resolves(expand(hostname, task)))) {
+            findings.addNote(subject + " will not resolve in Mure, because it has a dot or names a node: if other"
+                    + " tasks call it, first give the service a network alias or another hostname");
+        } else if (hostname.contains(".Node.ID") || hostname.contains(".Service.ID")
+                || (hostname.contains(".Task.Slot") && isRenumbered())) {
+            findings.addNote(subject + " expands differently in Mure, so the present names may not resolve");
+        } else if (nodeMapping.mureNodes().stream().filter(NodeMapping::isReady)
+                .anyMatch(node -> !Feature.TASK_HOSTNAMES.isSupportedBy(node.getDescription()))) {
+            findings.addNote(subject + " will not resolve on nodes with an older Mure: if other tasks call it, upgrade"
+                    + " all nodes first");
+        }
+    }
+
+    /** Expands a template as Mure will, except for the ids, which are not known yet. */
+    private String expand(String text, SwarmTask task) {
+        TaskTemplate.Node node = new TaskTemplate.Node("id", nodeMapping.name(task.nodeId()), "os", "architecture");
+        try {
+            return TaskTemplate.renderValue(text, new TaskTemplate.Task("id", service.name(),
+                    SpecTemplates.toLabelMap(spec.getLabelsList()), node, "id",
+                    service.name() + '.' + task.slot() + ".id", task.slot()));
+        } catch (IllegalArgumentException e) {
+            return text;
+        }
     }
 
     private String withServiceName(String message) {

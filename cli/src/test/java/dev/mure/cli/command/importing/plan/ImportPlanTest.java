@@ -146,6 +146,25 @@ class ImportPlanTest {
         assertThat(createRequest().getSpec().getTask().getPlacement().getConstraintsList()).containsExactly(inMure);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "etcd{{.Task.Slot}},    overlay, 18, ''",
+        "db-{{.Node.Hostname}}, overlay, 18, ''",
+        "db.example.com,        bridge,  18, ''",
+        "db.example.com,        overlay, 18, will not resolve in Mure",
+        "{{.Task.Name}},        overlay, 18, will not resolve in Mure",
+        "{{.Node.Hostname}},    overlay, 18, will not resolve in Mure",
+        "H{{.Task.Slot}},       overlay, 18, will not resolve in Mure",
+        "db-{{.Node.ID}},       overlay, 18, expands differently",
+        "etcd{{.Task.Slot}},    overlay, 17, upgrade all nodes first"})
+    void warnsOfHostnamesThatStopResolving(String hostname, String network, int level, String warning) {
+        fixture.container("Hostname", "'" + hostname + "'").inNetworks(network, network);
+        fixture.mureNodes.forEach(node -> node.getDescriptionBuilder().setFeatureLevel(level));
+
+        assertThat(fixture.plan().findings().notes(false)).filteredOn(note -> note.startsWith("db: its hostname"))
+                .hasSize(warning.isEmpty() ? 0 : 1).allMatch(note -> note.contains(warning));
+    }
+
     @Test
     void addsMissingNodeLabels() {
         Label zone = Label.newBuilder().setKey("zone").setValue("east").build();

@@ -1,6 +1,6 @@
 # has: restart { condition: ON_FAILURE max_attempts: 4 }
 # has: restart { condition: NONE delay { } max_attempts: 3 window { seconds: 120 } }
-# warns: services.never.restart: has no effect
+# warns: services.never.restart: has no effect: the service is restarted whenever it exits; if it is meant to exit, write "restart: on-failure"
 services:
   short:
     image: app:1

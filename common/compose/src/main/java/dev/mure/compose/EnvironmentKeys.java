@@ -18,6 +18,8 @@ final class EnvironmentKeys {
                     CommonSyntaxes.oneOf("raw"));
     /** Matches entries with quotes, a comment or trailing whitespace, which Compose would strip from the value. */
     private static final Pattern STRIPPED_BY_COMPOSE = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*|.*\\h)");
+    /** Matches entries with a variable or {@code $$} outside single quotes, which Compose would replace. */
+    private static final Pattern EXPANDED_BY_COMPOSE = Pattern.compile("(?s)[^=]*+=(?!').*\\$[{$A-Za-z_].*");
 
     /**
      * The short form is not normalized, because its file is parsed as by {@code docker stack deploy}, whereas a
@@ -109,14 +111,22 @@ final class EnvironmentKeys {
     private static Map<String, YamlValue> readVerbatim(YamlValue file, String name, List<EnvFile.Entry> entries,
             ReadContext context) {
         context.budget().charge(file.location(), entries.size(), 0);
-        entries.stream().filter(entry -> file.isScalar() && STRIPPED_BY_COMPOSE.matcher(entry.text()).matches())
-                .findFirst()
-                .ifPresent(entry -> context.warnings().add(new SourceLocation(name, entry.line()),
-                        "quotes, comments and trailing spaces are part of the value, as with docker stack deploy:"
-                                + " to strip them, write \"- path: FILE\" under env_file"));
+        if (file.isScalar()) {
+            firstMatch(name, entries, STRIPPED_BY_COMPOSE).ifPresent(line -> context.warnings().add(line,
+                    "quotes, comments and trailing spaces are part of the value, as with docker stack deploy:"
+                            + " to strip them, write \"- path: FILE\" under env_file"));
+            firstMatch(name, entries, EXPANDED_BY_COMPOSE).ifPresent(line -> context.warnings().add(line,
+                    "$ is part of the value, as with docker stack deploy: to expand variables as Compose does,"
+                            + " write \"- path: FILE\" under env_file"));
+        }
         return CommonSyntaxes
                 .parseKeyValues(
                         file.withContent(entries.stream().map(entry -> file.withContent(entry.text())).toList()))
                 .entries();
+    }
+
+    private static Optional<SourceLocation> firstMatch(String file, List<EnvFile.Entry> entries, Pattern pattern) {
+        return entries.stream().filter(entry -> pattern.matcher(entry.text()).matches()).findFirst()
+                .map(entry -> new SourceLocation(file, entry.line()));
     }
 }

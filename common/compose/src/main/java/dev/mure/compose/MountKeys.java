@@ -5,6 +5,7 @@ import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.WarningCollector;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.ContainerPaths;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
@@ -12,6 +13,7 @@ import dev.mure.v1.TmpfsOptions;
 import dev.mure.v1.VolumeOptions;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +43,9 @@ final class MountKeys {
                     .fields("mode"))
             .key("consistency", CommonSyntaxes.STRING)
             .withExtension();
-    static final ValueSyntax SYNTAX =
-            CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(target(mount)));
+    private static final ValueSyntax LIST =
+            CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(mountPoint(mount)));
+    static final ValueSyntax SYNTAX = ((ValueSyntax) MountKeys::readList).withMerge(LIST::merge);
 
     private static final String EXPECTED = "VOLUME:/target, ./directory:/target or /target, optionally followed by :ro";
 
@@ -58,6 +61,28 @@ final class MountKeys {
 
     private static String target(YamlValue mount) {
         return mount.toMapping("target").get("target").text();
+    }
+
+    /** Returns the target in a form in which {@code /data/} equals {@code /data}. */
+    private static String mountPoint(YamlValue mount) {
+        String target = target(mount);
+        return target.startsWith("/") ? ContainerPaths.normalize(target) : target;
+    }
+
+    /** Reads the mounts of one file. As in Compose, the last one for a target replaces the others. */
+    private static YamlValue readList(YamlValue value, ReadContext context) {
+        YamlValue mounts = LIST.read(value, context);
+        Set<String> mountPoints = new HashSet<>();
+        List<YamlValue> retained = new ArrayList<>();
+        for (YamlValue mount : mounts.items().reversed()) {
+            // An invalid target stays, so that validation reports it.
+            if (!target(mount).startsWith("/") || mountPoints.add(mountPoint(mount))) {
+                retained.add(mount);
+            } else {
+                context.warnings().addNoEffect(mount, "a later mount has the same target");
+            }
+        }
+        return mounts.withContent(retained.reversed());
     }
 
     private static YamlValue toLongForm(YamlValue raw, ReadContext context) {

@@ -12,6 +12,7 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Defines all keys of a service, in output order. {@link ServiceReader} interprets the keys that do not map directly to
@@ -20,6 +21,9 @@ import java.util.List;
 final class ServiceKeys {
     private static final String CONTAINER = "task.container.";
 
+    private static final ValueSyntax RESTART_CONDITION =
+            CommonSyntaxes.of(RestartPolicy.getDescriptor().findFieldByNumber(RestartPolicy.CONDITION_FIELD_NUMBER))
+                    .withPreprocessor((condition, _) -> toSwarmCondition(condition));
     private static final KeyTable UPDATE = new KeyTable(UpdateConfig.getDescriptor())
             .fields("parallelism", "delay", "order", "failure_action", "monitor", "max_failure_ratio");
     private static final KeyTable DEPLOY = new KeyTable(ServiceSpec.getDescriptor())
@@ -37,7 +41,8 @@ final class ServiceKeys {
                             .field("generic_resources", "generic_resources", CommonSyntaxes.list(CommonSyntaxes.ANY))
                             .key("devices", HostKeys.DEVICE_REQUESTS)))
             .field("restart_policy", "task.restart", new KeyTable(RestartPolicy.getDescriptor())
-                    .fields("condition", "delay", "max_attempts", "window"))
+                    .field("condition", "condition", RESTART_CONDITION)
+                    .fields("delay", "max_attempts", "window"))
             .field("update_config", "update", UPDATE)
             .field("rollback_config", "rollback", UPDATE);
 
@@ -125,6 +130,15 @@ final class ServiceKeys {
 
     private static KeyTable resourceAmounts() {
         return new KeyTable(ResourceAmounts.getDescriptor()).field("cpus", "nano_cpus").field("memory", "memory_bytes");
+    }
+
+    /** Compose also accepts the values of {@code restart} as a condition. */
+    private static YamlValue toSwarmCondition(YamlValue condition) {
+        return switch (condition.text().toLowerCase(Locale.ROOT)) {
+            case "always", "unless-stopped" -> condition.withContent("any");
+            case "no" -> condition.withContent("none");
+            default -> condition;
+        };
     }
 
     private static YamlValue merge(YamlValue earlier, YamlValue later) {

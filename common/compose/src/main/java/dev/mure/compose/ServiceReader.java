@@ -76,6 +76,10 @@ final class ServiceReader {
         errors.run(() -> readMode(deploy.get("mode"), awaited));
         if (!deploy.has("restart_policy")) {
             errors.run(() -> readRestart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
+        } else if (service.get("restart").text().startsWith("on-failure") && !isJob()
+                && deploy.get("restart_policy").get("condition").textOr("any").equals("any")) {
+            warnings.addNoEffect(service.get("restart"),
+                    "deploy.restart_policy replaces it; write \"condition: on-failure\" there");
         }
         forEachItem(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder()
                 .getPlacementBuilder()
@@ -162,7 +166,8 @@ final class ServiceReader {
                 if (isJob()) {
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
                 } else {
-                    warnings.addNoEffect(restart, "for a one-off task, set deploy.mode to replicated-job");
+                    warnings.addNoEffect(restart, "the service is restarted whenever it exits; if it is meant to exit,"
+                            + " write \"restart: on-failure\"");
                 }
             }
             default -> throw restart.invalidValue("one of no, always, unless-stopped, on-failure, on-failure:3");

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ComposeProjectTest {
     private final Path directory;
@@ -51,6 +53,16 @@ class ComposeProjectTest {
 
         assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
                 .startsWith("app/web.env:2: quotes, comments and trailing spaces");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"${A}, web.env, 1", "x$A, web.env, 1", "a$$b, web.env, 1", "5$, web.env, 0",
+        "${A}, [{path: web.env}], 0", "${A}, '[{path: web.env, format: raw}]', 0"})
+    void warnsAboutAVariableThatOnlyComposeExpands(String value, String envFile, int warnings) throws IOException {
+        Files.writeString(directory.resolve("app/web.env"), "A=1\nB=" + value);
+
+        assertThat(load("services: {web: {image: web, env_file: " + envFile + "}}", true).warnings()).hasSize(warnings)
+                .allMatch(line -> line.startsWith("app/web.env:2: $ is part of the value"));
     }
 
     @Test

@@ -135,8 +135,11 @@ class ComposeWriterTest {
                 ((ServiceSpec) randomValue(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
         ContainerSpec.Builder container =
                 spec.getTaskBuilder().getContainerBuilder().setImage("web").clearPushedImage();
-        container.getMountsBuilderList().forEach(mount -> mount.setTarget('/' + mount.getTarget())
-                .setSource((mount.getType() == Mount.Type.BIND ? "/" : "") + mount.getSource()));
+        for (int i = 0; i < container.getMountsCount(); i++) {
+            Mount.Builder mount = container.getMountsBuilder(i);
+            mount.setTarget("/" + i + mount.getTarget())
+                    .setSource((mount.getType() == Mount.Type.BIND ? "/" : "") + mount.getSource());
+        }
         limitHostSettings(container, random);
         container.getSecretsBuilderList().forEach(secret -> secret.setSecretName(randomString(random)));
         container.getConfigsBuilderList().forEach(config -> config.setConfigName(randomString(random)));

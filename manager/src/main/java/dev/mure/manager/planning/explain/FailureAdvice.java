@@ -4,7 +4,6 @@ import dev.mure.manager.planning.ErrorReasons;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.state.spec.ExpandedSpec;
-import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.registry.RegistryName;
@@ -156,8 +155,9 @@ record FailureAdvice(ClusterState state) {
                                 + " ('docker build --platform'), and start its scripts with #!", service);
                         case UNHEALTHY -> healthAdvice(service, spec, failed);
                         default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
-                                ? new Advice("if it is meant to exit, change the restart condition; otherwise fix what"
-                                        + " makes it exit",
+                                ? new Advice("if it is meant to exit, change the restart condition"
+                                        + Advice.inComposeFile(service, "\"restart: on-failure\"")
+                                        + "; otherwise fix what makes it exit",
                                         update + "--restart-condition on-failure " + name)
                                 : Advice.updateImage(
                                         "fix the error in its last output, in the image or the service's options",
@@ -167,23 +167,11 @@ record FailureAdvice(ClusterState state) {
         });
     }
 
-    private static Advice healthAdvice(Service service, TaskSpec spec, Task failed) {
-        return HealthCheckCauses.advice(service, failed).orElseGet(() -> new Advice(peerHint(service, spec)
+    private Advice healthAdvice(Service service, TaskSpec spec, Task failed) {
+        return HealthCheckCauses.advice(service, failed).orElseGet(() -> new Advice(HealthCheckCauses.nameHint(state,
+                service, spec)
                 + "fix the cause of the failed health check; if the program is just slow to start, give it more time",
                 "mure service update --health-start-period 1m " + service.getName()));
-    }
-
-    /**
-     * Returns a hint for replicas that discover each other by a DNS name that resolves only to healthy tasks. A longer
-     * start period does not break that deadlock.
-     */
-    private static String peerHint(Service service, TaskSpec spec) {
-        String name = service.getName();
-        boolean hasSeveralTasks = service.hasGlobal() || service.getReplicated().getReplicas() > 1;
-        return hasSeveralTasks && !TaskNetworks.of(spec).isEmpty()
-                ? "if the tasks must find each other first, have them call " + name + ".1, " + name + ".2 and so on: "
-                        + name + " and tasks." + name + " resolve to healthy tasks only; otherwise "
-                : "";
     }
 
     private boolean hasEngine(Task task) {

@@ -2,18 +2,28 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.ErrorReasons;
+import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.HealthProbe;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Urgency;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Finds and describes health checks that do not fit their program, so that more time would not help. */
 public final class HealthCheckCauses {
+
+    /** Matches the host of a URL, or of a client's {@code -h} or {@code --host}. */
+    private static final Pattern CALLED_HOST = Pattern.compile("(?:://| -h ?| --host[= ])([\\w.-]+)");
 
     private HealthCheckCauses() {}
 
@@ -60,6 +70,48 @@ public final class HealthCheckCauses {
                     "mure service update --no-healthcheck " + service.getName()));
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns a hint for a check that may depend on a service's name, which leads only to healthy tasks; otherwise an
+     * empty string. A longer start period does not break that deadlock.
+     */
+    static String nameHint(ClusterState state, Service service, TaskSpec spec) {
+        if (TaskNetworks.of(spec).isEmpty()) {
+            return "";
+        }
+        String name = service.getName();
+        if (callsOwnService(service, spec)) {
+            return "have the check call localhost: a service's name leads to healthy tasks only; otherwise ";
+        }
+        if (service.hasGlobal() || service.getReplicated().getReplicas() > 1) {
+            return "if the tasks must find each other first, have them call " + name + ".1, " + name + ".2 and so on: "
+                    + name + " and tasks." + name + " resolve to healthy tasks only; otherwise ";
+        }
+        return state.services().stream()
+                .filter(other -> !other.getId().equals(service.getId()) && isUnreadyPeer(state, other, spec))
+                .map(Service::getName).sorted().findFirst()
+                .map(peer -> "if the services must find each other first, have them call " + name + ".1, " + peer
+                        + ".1 and so on: a service's name leads to healthy tasks only; otherwise ")
+                .orElse("");
+    }
+
+    private static boolean callsOwnService(Service service, TaskSpec spec) {
+        Set<String> names = new HashSet<>(Set.of(service.getName()));
+        spec.getNetworksList().forEach(network -> names.addAll(network.getAliasesList()));
+        // A container resolves its own host name from /etc/hosts.
+        names.remove(spec.getContainer().getHostname());
+        return CALLED_HOST.matcher(String.join(" ", spec.getContainer().getHealth().getTestList())).results()
+                .anyMatch(host -> names.contains(host.group(1)));
+    }
+
+    /** True if the service has the spec's image and one of its networks, and none of its tasks is ready. */
+    private static boolean isUnreadyPeer(ClusterState state, Service service, TaskSpec spec) {
+        TaskSpec peer = state.currentRevision(service).map(Revision::getTask).orElseGet(TaskSpec::getDefaultInstance);
+        return !service.getRemoved() && !service.hasJob()
+                && peer.getContainer().getImage().equals(spec.getContainer().getImage())
+                && !Collections.disjoint(TaskNetworks.of(peer), TaskNetworks.of(spec))
+                && state.tasksOfService(service.getId()).stream().noneMatch(TaskStates::isRunning);
     }
 
     private static Advice setHost(Service service, String condition) {

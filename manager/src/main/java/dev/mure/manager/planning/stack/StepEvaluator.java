@@ -283,9 +283,18 @@ public final class StepEvaluator {
                         : Kind.IN_PROGRESS;
     }
 
-    private static StepStatus failed(Kind kind, Service service, RolloutFailure failure) {
+    private StepStatus failed(Kind kind, Service service, RolloutFailure failure) {
         return new StepStatus(kind, service.getName() + (Verdicts.isVerdict(failure) ? "" : "." + failure.getSlot())
-                + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName()) + ": " + failure.getError(),
+                + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName()) + ": " + describe(failure),
                 Optional.of(failure));
+    }
+
+    /** Includes the remedy for a set-up container, because a rollback may leave no service to explain. */
+    private String describe(RolloutFailure failure) {
+        boolean completed = state.task(failure.getTaskId())
+                .filter(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE).isPresent();
+        return completed
+                ? "ended with exit code 0; if it is meant to exit, add \"restart: on-failure\" to it in the compose file"
+                : failure.getError();
     }
 }

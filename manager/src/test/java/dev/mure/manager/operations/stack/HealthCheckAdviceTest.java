@@ -18,7 +18,10 @@ import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Urgency;
@@ -110,5 +113,31 @@ class HealthCheckAdviceTest {
 
         assertThat(explain("migrate")).singleElement()
                 .returns("mure service update --no-healthcheck shop_migrate", Explanation::getCommand);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            etcdctl endpoint health | hang:1 | if the services must find each other first, have them call shop_a.1, shop_b.1
+            curl http://a:80/up     | hang:2 | have the check call localhost
+            mysqladmin ping -h a    | hang:2 | have the check call localhost
+            curl http://a.1/up      | hang:2 | fix the cause
+            pg_isready -U a         | hang:2 | fix the cause
+            """)
+    void mentionsNamesOnlyIfTheCheckMayWaitForOne(String check, String otherImage, String advice) throws Exception {
+        stack.cluster.joinMesh("n1").joinMesh("n2");
+        StackSpec.Builder spec = stack.service("a", "hang:1").service("b", otherImage).stackSpec().toBuilder();
+        spec.addNetworksBuilder().setName("shop_default");
+        for (StackService.Builder service : spec.getServicesBuilderList()) {
+            TaskSpec.Builder task = service.getSpecBuilder().getTaskBuilder();
+            task.addNetworksBuilder().setTarget("shop_default")
+                    .addAliases(service.getSpec().getName().replace("shop_", ""));
+            task.getContainerBuilder().getHealthBuilder().addTest("CMD-SHELL").addTest(check);
+        }
+        stack.deploy(false, spec.build());
+        stack.advance(10);
+
+        report("a", status -> status.setState(TaskState.TASK_STATE_FAILED).setError("task: unhealthy container: no"));
+
+        assertThat(explain("a").getFirst().getStep()).startsWith(advice);
     }
 }

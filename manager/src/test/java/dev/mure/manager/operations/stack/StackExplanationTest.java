@@ -16,12 +16,16 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code mure explain STACK}. */
 class StackExplanationTest {
@@ -68,6 +72,39 @@ class StackExplanationTest {
             assertThat(explanation.getSummary()).startsWith("was rolled back: shop_web");
             assertThat(explanation.getStep()).isEqualTo("fix shop_web, then deploy again");
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"new", "PAUSE", "ROLLBACK"})
+    void aSetUpContainerIsToldTheLineThatLetsItExit(String failureAction) throws Exception {
+        UpdateConfig.Builder update = UpdateConfig.newBuilder();
+        if (!failureAction.equals("new")) {
+            update.setFailureAction(UpdateConfig.FailureAction.valueOf(failureAction));
+            shop.service("init", "init:1").deploySuccessfully();
+        }
+        shop.service("init", "init:2", spec -> spec.setUpdate(update)).deploy();
+
+        assertThat(runSetUp()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.view().getMessage()).contains("ended with exit code 0", "add \"restart: on-failure\"");
+        assertThat(explain("shop").getFirst().getSummary()).contains("add \"restart: on-failure\"");
+
+        shop.service("init", "init:2", spec -> {
+            spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE);
+            return spec;
+        }).deploy();
+
+        assertThat(runSetUp()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(explain("shop")).isEmpty();
+    }
+
+    /** Runs the deployment to its end, while every task of {@code init:2} exits with 0. */
+    private RolloutState runSetUp() {
+        for (int second = 0; second < 600 && shop.isInProgress(); second++) {
+            if (shop.advance(1).runningImages().contains("init:2")) {
+                shop.completeJob("init");
+            }
+        }
+        return shop.view().getState();
     }
 
     @Test

@@ -27,7 +27,8 @@ public final class ServiceLogs implements Command {
     private static final String HELP_DETAILS =
             "Lines from all nodes are merged in time order. Unreachable nodes are reported and skipped. The tasks'"
                     + " standard error goes to this command's standard error. A period, a text or a revision also reaches"
-                    + " the saved logs of earlier tasks, by default for a week.";
+                    + " the saved logs of earlier tasks, by default for a week. Removing a service or its stack"
+                    + " deletes them.";
 
     private final boolean forStack;
 
@@ -60,8 +61,8 @@ public final class ServiceLogs implements Command {
                 .value("-n", "--tail", "NUMBER",
                         "Number of lines to show from the end of each task's log. Default: all.")
                 .value("--since", "TIME",
-                        "Show logs since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
-                                + " minutes ago.")
+                        "Show logs since this time: 2026-01-02T13:23:37Z, yesterday, seconds since 1970, or how long"
+                                + " ago, such as 42m or 2d.")
                 .value("--until", "TIME", "Show logs up to this time.")
                 .value("--grep", "TEXT", "Show only lines that contain this literal, case-sensitive text.")
                 .flag("-t", "--timestamps", "Show timestamps.")

@@ -34,8 +34,8 @@ public final class EventsCommand implements Command {
                 "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000."
                         + " Failed tasks raise 'task-failed' events, at most one a minute per service.")
                 .value("--since", "TIME",
-                        "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
-                                + " minutes ago. Default: now.")
+                        "Show events since this time: 2026-01-02T13:23:37Z, yesterday, seconds since 1970, or how long"
+                                + " ago, such as 42m or 2d. Default: now.")
                 .value("--until", "TIME", "Stream events until this time. 0s prints past events and exits.")
                 .list("-f", "--filter", "KEY=VALUE",
                         "Filter by: " + String.join(", ", EventDocument.FILTERS)

@@ -9,6 +9,7 @@ import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveStackRequest;
 import dev.mure.v1.RemoveStackResponse;
 import dev.mure.v1.StackChange;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure stack rm}. */
@@ -17,7 +18,9 @@ final class StackRemove implements Command {
     public CommandSpec spec() {
         return FlagSpecs
                 .command("STACK [STACK...]",
-                        "Remove one or more stacks: their services, secrets, configs and networks. Named volumes stay.")
+                        "Remove one or more stacks: their services, secrets, configs and networks. Named volumes stay.",
+                        "", "The saved logs and the history are deleted too. To apply a change, deploy again without"
+                                + " removing the stack. The command does not wait for the tasks to stop.")
                 .aliases("remove", "down")
                 .build();
     }
@@ -36,6 +39,9 @@ final class StackRemove implements Command {
                                     ? ": " + reasonToKeep(change) + "\n"
                                     : "\n");
                 }
+                invocation.out().flush();
+                invocation.warn(List.of("the saved logs of " + stack + " are deleted with it; its containers and"
+                        + " networks leave the nodes once its tasks have stopped"));
             } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;

@@ -133,7 +133,7 @@ class ServiceLogsTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "--tail many redis|invalid value \"many\" for --tail: expected a whole number, 0 or more",
-        "--since yesterday redis|invalid value \"yesterday\" for --since: expected a time such as",
+        "--since recently redis|invalid value \"recently\" for --since: expected a time such as",
         "-f|missing argument: SERVICE"})
     void rejectsInvalidInput(String arguments, String message) {
         CliRun run = mure(("service logs " + arguments).split(" "));

@@ -274,7 +274,7 @@ final class ManagerServer {
                 new StreamCalls(state, agents.streams), cluster.eventWatches, cluster.clusterWatches,
                 new LostHistoryCalls(cluster.decisions, state, cluster.leader, cluster.quorum, member.histories(),
                         agents.divergenceReports),
-                new ExplainCalls(cluster.reads, state::nowMillis, cluster.observer));
+                new ExplainCalls(cluster.reads, state::nowMillis, cluster.observer, agents.queries));
         return ServerInterceptors.intercept(withForwarding(methods), new RequestLimits());
     }
 

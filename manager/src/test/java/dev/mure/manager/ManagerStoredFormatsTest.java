@@ -13,6 +13,7 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.storage.BackupLocations;
+import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.RaftBootstrap;
@@ -397,6 +398,13 @@ class ManagerStoredFormatsTest {
         assertThat(DomainText.format(saved.serviceByName("web").orElseThrow().getEndpoint().getDomains(0))).isEqualTo(
                 "shop.test/api:80,tls=off,allow=10.0.0.0/8,allow=fd00::/8,compress,strip-path,\"header=Vary: A, B\"");
         assertThat(saved.records()).allSatisfy(record -> assertThat(UnknownFields.findFirst("it", record)).isEmpty());
+    }
+
+    @Test
+    void readsTheRecordOfAFoundVolume() throws Exception {
+        try (InputStream in = resource("found.volume")) {
+            assertThat(VolumeRecords.foundNodeId(NamedObject.parseFrom(in))).contains("n1");
+        }
     }
 
     @Test

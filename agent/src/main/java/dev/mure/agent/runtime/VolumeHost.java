@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime;
 
+import dev.mure.v1.ForeignWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,10 @@ public interface VolumeHost {
 
     /** Returns the containers that can write to the volume now or after a pause, sorted by name. */
     List<VolumeUser> users(String name) throws ContainerRuntimeException, InterruptedException;
+
+    /** Returns those of the volume's {@link #users} that mount it writable, except the node's own tasks. */
+    List<ForeignWriter> foreignWriters(String name, String nodeId)
+            throws ContainerRuntimeException, InterruptedException;
 
     /** Pauses running containers for at most the limit. */
     ContainerPause pause(List<ContainerRef> containers, Duration limit)

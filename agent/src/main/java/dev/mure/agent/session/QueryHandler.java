@@ -78,6 +78,7 @@ public final class QueryHandler {
                         : response.setError("the container engine is on another host").build();
                 case COUNT_REQUESTS ->
                         response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
+                case FIND_VOLUMES -> response.setVolumesFound(volumes.find(query.getFindVolumes(), timeout)).build();
                 case MEASURE_VOLUME, DESCRIBE_TRANSFER, LIST_SNAPSHOTS -> volumes.respond(query, timeout);
                 case KIND_NOT_SET ->
                         response.setError("this agent is too old for the query").build();

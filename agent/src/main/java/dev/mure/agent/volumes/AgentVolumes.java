@@ -12,6 +12,7 @@ import dev.mure.node.Deadline;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.FindVolumes;
 import dev.mure.v1.ListSnapshots;
 import dev.mure.v1.SnapshotsListed;
 import dev.mure.v1.VolumeMeasured;
@@ -21,6 +22,7 @@ import dev.mure.v1.VolumeResult;
 import dev.mure.v1.VolumeSource;
 import dev.mure.v1.VolumeStreamRequest;
 import dev.mure.v1.VolumeSupport;
+import dev.mure.v1.VolumesFound;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -217,6 +219,14 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
         return response.build();
     }
 
+    /** Describes the requested volumes that this node has. Works also where volumes cannot be moved. */
+    public VolumesFound find(FindVolumes request, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
+        return runtime.volumeHost().isEmpty()
+                ? VolumesFound.getDefaultInstance()
+                : new VolumeFinder(runtime.volumeHost().get(), scope.nodeId()).find(request, timeout);
+    }
+
     private VolumeMeasured measure(String volume, Duration timeout)
             throws IOException, ContainerRuntimeException, InterruptedException {
         VolumeOrderRunner.requireValidName(volume);
@@ -225,11 +235,10 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
         Optional<Path> data = volumes.find(volume);
         VolumeMeasured.Builder measured = VolumeMeasured.newBuilder();
         if (data.isPresent()) {
-            measured = TreeSize.of(data.get(), () -> {
-                if (deadline.isExpired()) {
-                    throw VolumeException.retryable("volume " + volume + " has too many files to measure in time");
-                }
-            });
+            measured = TreeSize.until(data.get(), deadline);
+        }
+        if (measured.getPartial()) {
+            throw VolumeException.retryable("volume " + volume + " has too many files to measure in time");
         }
         return measured.setFreeBytes(settings.spaceBeyond(volumes.host().directory(), FreeSpace.RESERVE_BYTES)).build();
     }

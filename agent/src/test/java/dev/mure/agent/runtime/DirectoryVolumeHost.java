@@ -3,6 +3,7 @@ package dev.mure.agent.runtime;
 import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.VolumeHost.EngineVolume;
 import dev.mure.agent.runtime.VolumeHost.VolumeUser;
+import dev.mure.v1.ForeignWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -96,6 +97,12 @@ public final class DirectoryVolumeHost implements VolumeHost {
     @Override
     public List<VolumeUser> users(String name) {
         return users.getOrDefault(name, List.of());
+    }
+
+    @Override
+    public List<ForeignWriter> foreignWriters(String name, String nodeId) {
+        return users(name).stream().filter(user -> !user.nodeId().equals(nodeId))
+                .map(user -> ForeignWriter.newBuilder().setName(user.name()).build()).toList();
     }
 
     @Override

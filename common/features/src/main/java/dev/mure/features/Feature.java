@@ -32,6 +32,7 @@ public enum Feature {
     PLACEMENT_PLATFORMS(10),
     IMAGE_DETAILS_QUERY(10),
     HOST_PATH_QUERY(11),
+    VOLUME_QUERY(18),
     PUSHED_IMAGES(NamedObject.getDescriptor(), NamedObject.IMAGE_FIELD_NUMBER),
     SECURITY_OPTIONS(ContainerSpec.getDescriptor(), ContainerSpec.SECURITY_OPTIONS_FIELD_NUMBER),
     DOMAINS(EndpointSpec.getDescriptor(), EndpointSpec.DOMAINS_FIELD_NUMBER),

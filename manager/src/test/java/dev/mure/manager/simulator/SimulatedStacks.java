@@ -37,7 +37,7 @@ final class SimulatedStacks {
     private final Trace trace;
     private final IdSource ids;
     private final Random random;
-    private final boolean enabled;
+    private boolean enabled;
     private final boolean withVolume;
 
     SimulatedStacks(long seed, Trace trace, IdSource ids) {
@@ -97,6 +97,11 @@ final class SimulatedStacks {
     /** Returns the mutations with which the leader advances the deployment. */
     List<Mutation> advance(ClusterState state, long nowMillis) {
         return enabled ? StackDecisions.reconcileNext(state, ids, nowMillis) : List.of();
+    }
+
+    /** Lets the leader advance the stacks that a test deploys itself. */
+    void enable() {
+        enabled = true;
     }
 
     boolean isDeploying(ClusterState state) {

@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.VolumeHost.VolumeUser;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.v1.ForeignWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,16 +123,42 @@ final class DockerVolumeHost implements VolumeHost {
     @Override
     public List<VolumeUser> users(String name) throws ContainerRuntimeException, InterruptedException {
         List<VolumeUser> users = new ArrayList<>();
-        for (Container container : call("list containers with " + name,
-                docker -> docker.listContainersCmd().withVolumeFilter(List.of(name)).exec())) {
-            Map<String, String> labels = Objects.requireNonNullElse(container.getLabels(), Map.of());
-            String[] names = Objects.requireNonNullElse(container.getNames(), new String[0]);
-            users.add(new VolumeUser(new ContainerRef(labels.getOrDefault(ContainerLabels.TASK, ""), container.getId()),
-                    names.length == 0 ? container.getId() : names[0].replaceFirst("^/", ""),
-                    labels.getOrDefault(ContainerLabels.NODE, ""), "paused".equals(container.getState())));
+        for (Container container : containersWith(name)) {
+            users.add(new VolumeUser(new ContainerRef(label(container, ContainerLabels.TASK), container.getId()),
+                    nameOf(container), label(container, ContainerLabels.NODE), "paused".equals(container.getState())));
         }
-        users.sort(Comparator.comparing(VolumeUser::name));
         return users;
+    }
+
+    @Override
+    public List<ForeignWriter> foreignWriters(String name, String nodeId)
+            throws ContainerRuntimeException, InterruptedException {
+        List<ForeignWriter> writers = new ArrayList<>();
+        for (Container container : containersWith(name)) {
+            boolean writes = container.getMounts().stream()
+                    .anyMatch(mount -> name.equals(mount.getName()) && Boolean.TRUE.equals(mount.getRw()));
+            if (writes && !label(container, ContainerLabels.NODE).equals(nodeId)) {
+                writers.add(ForeignWriter.newBuilder().setName(nameOf(container)).setImage(container.getImage())
+                        .setComposeProject(label(container, "com.docker.compose.project"))
+                        .setComposeService(label(container, "com.docker.compose.service")).build());
+            }
+        }
+        return writers;
+    }
+
+    private List<Container> containersWith(String volume) throws ContainerRuntimeException, InterruptedException {
+        return call("list containers with " + volume,
+                docker -> docker.listContainersCmd().withVolumeFilter(List.of(volume)).exec())
+                .stream().sorted(Comparator.comparing(DockerVolumeHost::nameOf)).toList();
+    }
+
+    private static String nameOf(Container container) {
+        String[] names = Objects.requireNonNullElse(container.getNames(), new String[0]);
+        return names.length == 0 ? container.getId() : names[0].replaceFirst("^/", "");
+    }
+
+    private static String label(Container container, String key) {
+        return container.getLabels() == null ? "" : container.getLabels().getOrDefault(key, "");
     }
 
     @Override

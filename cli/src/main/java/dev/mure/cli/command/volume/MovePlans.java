@@ -9,9 +9,11 @@ import dev.mure.features.ProtoTime;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.PlanVolumeMoveRequest;
 import dev.mure.v1.PlanVolumeMoveResponse;
+import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import dev.mure.v1.VolumeMoveView;
 import java.time.Duration;
+import java.time.Instant;
 
 /** Requests, checks and formats the dry run of a move. */
 final class MovePlans {
@@ -45,7 +47,28 @@ final class MovePlans {
                 + " files, of which "
                 + ByteSize.format(measured.getChangingBytes()) + " changed in the last minute\n"
                 + "  Free:      " + ByteSize.format(measured.getFreeBytes()) + " on " + view.getTargetName() + '\n'
-                + "  Downtime:  " + downtime + '\n';
+                + "  Downtime:  " + downtime + '\n' + describeDisplaced(plan);
+    }
+
+    private static String describeDisplaced(PlanVolumeMoveResponse plan) {
+        if (plan.getDisplacedCount() == 0) {
+            return "";
+        }
+        StringBuilder text = new StringBuilder();
+        for (VolumeCopy copy : plan.getDisplacedList()) {
+            text.append(
+                    "  Displaces: " + (copy.getOutdated() ? "the outdated copy of " : "") + copy.getVolume() + " on "
+                            + plan.getMove().getTargetName() + " (" + sizeAndChange(copy.getMeasured())
+                            + "), which is kept under another name\n");
+        }
+        return text + "  With:      the data from " + plan.getMove().getSourceName() + " ("
+                + sizeAndChange(plan.getMeasured()) + ")\n";
+    }
+
+    private static String sizeAndChange(VolumeMeasured measured) {
+        return ByteSize.format(measured.getSizeBytes()) + (measured.hasChangedAt()
+                ? ", changed " + Instant.ofEpochSecond(measured.getChangedAt().getSeconds())
+                : "");
     }
 
     static void requireSpace(PlanVolumeMoveResponse plan) {

@@ -2,6 +2,7 @@ package dev.mure.cli.command.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Durations;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
@@ -15,6 +16,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.PlanVolumeMoveResponse;
 import dev.mure.v1.UpdateNodeResponse;
+import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeMoveView;
@@ -79,6 +81,21 @@ class VolumeMoveCommandTest {
         progress(view(VolumeMove.Phase.COMPLETED).addStarting("db.1: no suitable node"));
         assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3")).isEqualTo(new CliRun(ExitCode.TIMED_OUT,
                 "dbdata: moved to n3\n", "mure: not running yet: db.1: no suitable node; see 'mure explain'\n"));
+    }
+
+    @Test
+    void planComparesTheDataWithWhatItWouldDisplace() {
+        VolumeMeasured.Builder data = VolumeMeasured.newBuilder().setFreeBytes(1L << 30)
+                .setChangedAt(Timestamp.newBuilder().setSeconds(60));
+        manager.respond("PlanVolumeMove", PlanVolumeMoveResponse.newBuilder().setMove(view(VolumeMove.Phase.COPYING))
+                .setMeasured(data.setSizeBytes(1 << 10))
+                .addDisplaced(VolumeCopy.newBuilder().setVolume("dbdata").setMeasured(data.setSizeBytes(1 << 30)))
+                .build());
+
+        assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3", "--plan").out()).endsWith("""
+                  Displaces: dbdata on n3 (1GiB, changed 1970-01-01T00:01:00Z), which is kept under another name
+                  With:      the data from n2 (1KiB, changed 1970-01-01T00:01:00Z)
+                """);
     }
 
     @Test

@@ -1,9 +1,12 @@
 package dev.mure.manager.api.control;
 
+import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.explain.DataCauses;
 import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
@@ -33,16 +36,18 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
     private final ClusterReads reads;
     private final LongSupplier stateClock;
     private final ManagerObserver observer;
+    private final VolumeQuery volumes;
 
     /**
      * Creates the handler.
      *
      * @param stateClock supplies the state clock in milliseconds
      */
-    public ExplainCalls(ClusterReads reads, LongSupplier stateClock, ManagerObserver observer) {
+    public ExplainCalls(ClusterReads reads, LongSupplier stateClock, ManagerObserver observer, AgentQueries agents) {
         this.reads = reads;
         this.stateClock = stateClock;
         this.observer = observer;
+        this.volumes = new VolumeQuery(agents, reads::stale);
     }
 
     @Override
@@ -50,7 +55,10 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getExplainMethod(), request -> {
             Optional<ClusterState> current = tryLinearizableRead();
             ClusterState state = current.orElseGet(reads::stale);
-            List<Explanation> found = explain(request, state);
+            // Without a leader, agents have no sessions.
+            VolumeSurvey survey =
+                    current.isPresent() ? volumes.run(DataCauses.volumesToSurvey(state)) : VolumeSurvey.NONE;
+            List<Explanation> found = explain(request, state, survey);
             return (current.isPresent() ? Freshness.LINEARIZABLE : Freshness.stale(reads.leaderlessSince()))
                     .stamp(ExplainResponse.newBuilder()
                             .addAllExplanations(found.stream().limit(MAX_EXPLANATIONS).toList())
@@ -73,8 +81,9 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
         }
     }
 
-    private List<Explanation> explain(ExplainRequest request, ClusterState state) throws RejectedException {
-        Explanations explanations = new Explanations(state, stateClock.getAsLong(), observer.observe(state));
+    private List<Explanation> explain(ExplainRequest request, ClusterState state, VolumeSurvey survey)
+            throws RejectedException {
+        Explanations explanations = new Explanations(state, stateClock.getAsLong(), observer.observe(state), survey);
         if (request.getSubjectsCount() == 0) {
             return explanations.all();
         }

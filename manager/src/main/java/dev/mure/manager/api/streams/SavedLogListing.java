@@ -5,6 +5,7 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListSavedLogs;
 import dev.mure.v1.LogGap;

@@ -3,6 +3,7 @@ package dev.mure.manager.api.streams;
 import dev.mure.features.LogMatcher;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -80,7 +81,7 @@ public final class TaskLogs {
         private final LogRange range;
         private final Map<String, LogPosition> received;
         private final LogMerger merger = new LogMerger(FIRST_LINE_TIMEOUT, System::nanoTime);
-        private final ReconnectGrace grace = new ReconnectGrace(state);
+        private final ReconnectGrace grace = new ReconnectGrace(state::current);
         private final Set<String> addedTaskIds = new HashSet<>();
         private final Set<String> reportedProblems = new HashSet<>();
 

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.SplitVolumes;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -160,7 +161,9 @@ public final class MoveStart {
                 return Optional.of(target + " has no outdated copy of volume " + volume);
             }
             if (!VolumeRecords.currentUsers(state, volume, holder).isEmpty()) {
-                return Optional.of(target + " has its own volume " + volume + ", which is in use: choose another node");
+                return Optional.of(target + " has its own volume " + volume + ", which is in use: choose another node"
+                        + (SplitVolumes.of(state, state.objectNamed(NamedObject.KindCase.VOLUME, volume).orElseThrow())
+                                .isEmpty() ? "" : ", or see 'mure explain' for how to unite the copies"));
             }
         }
         return MoveUsers.tasksOn(state, move.getTargetNodeId(), move).stream().findFirst()

@@ -8,6 +8,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -15,8 +16,13 @@ import java.util.Optional;
  *
  * @param command the shell command that performs it; empty if there is none
  * @param action the machine-readable form, if a single request performs it
+ * @param choices the alternatives, one line each, if only the user can decide among them
  */
-record Advice(String text, String command, Optional<Action> action) {
+record Advice(String text, String command, Optional<Action> action, List<String> choices) {
+
+    Advice(String text, String command, Optional<Action> action) {
+        this(text, command, action, List.of());
+    }
 
     Advice(String text, String command) {
         this(text, command, Optional.empty());

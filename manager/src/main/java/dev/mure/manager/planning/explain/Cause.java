@@ -174,6 +174,7 @@ final class Cause {
         Explanation.Builder result = explanation.clone().setStep(reported.text()).setCommand(reported.command());
         reported.action().ifPresent(result::setAction);
         details.forEach(lines -> result.addAllDetails(truncate(lines.get())));
+        result.addAllDetails(reported.choices());
         return result.addAllFollowsFrom(
                 origins.get().distinct().sorted(Comparator.comparing(Origin::getName)).limit(MAX_ORIGINS).toList());
     }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -15,10 +16,12 @@ import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,6 +34,7 @@ public final class Explanations {
     private final ClusterState state;
     private final long nowMillis;
     private final ManagerObservations managers;
+    private final DataCauses dataCauses;
     private final SlotCauses slotCauses;
     private final NodeCauses nodeCauses;
     private final ServiceCauses serviceCauses;
@@ -44,10 +48,16 @@ public final class Explanations {
      * @param nowMillis the current state time
      */
     public Explanations(ClusterState state, long nowMillis, ManagerObservations managers) {
+        this(state, nowMillis, managers, VolumeSurvey.NONE);
+    }
+
+    /** @param volumes the nodes' responses for {@link DataCauses#volumesToSurvey} */
+    public Explanations(ClusterState state, long nowMillis, ManagerObservations managers, VolumeSurvey volumes) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.managers = managers;
-        this.slotCauses = new SlotCauses(state, nowMillis);
+        this.dataCauses = new DataCauses(state, volumes);
+        this.slotCauses = new SlotCauses(state, nowMillis, dataCauses);
         this.nodeCauses = new NodeCauses(state, nowMillis, managers, slotCauses);
         this.serviceCauses = new ServiceCauses(state, nowMillis);
         this.domainCauses = new DomainCauses(state, nowMillis);
@@ -145,8 +155,12 @@ public final class Explanations {
     }
 
     private List<Explanation> render(List<Finding> findings) {
-        return findings.stream().sorted(Comparator.comparing(Finding::urgency)).map(finding -> finding.render(state))
-                .toList();
+        // Each service of a split volume finds the same note.
+        Set<String> splits = new HashSet<>();
+        return findings.stream()
+                .filter(finding -> finding.cause().problem() != ProblemKind.VOLUME_SPLIT
+                        || splits.add(finding.cause().summary()))
+                .sorted(Comparator.comparing(Finding::urgency)).map(finding -> finding.render(state)).toList();
     }
 
     private List<Finding> findClusterWide() {
@@ -194,6 +208,7 @@ public final class Explanations {
         if (findings.isEmpty()) {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
+        dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         piledReplicas.of(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         HealthCheckCauses.redirectedProbe(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         OutdatedFiles.of(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));

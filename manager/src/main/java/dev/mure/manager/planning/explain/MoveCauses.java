@@ -1,39 +1,28 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.ErrorReasons;
-import dev.mure.manager.planning.NodeUnavailability;
-import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeRestore;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds and describes the problems that moves and restores of volumes cause, and offers a move where it solves one. */
+/** Finds and describes the problems that moves and restores of volumes cause. */
 record MoveCauses(ClusterState state) {
 
     /** Returns the service's moves that are failing, or were cancelled against the user's will. */
@@ -119,58 +108,6 @@ record MoveCauses(ClusterState state) {
                         "mure volume restore --node NODE " + volume));
     }
 
-    /** Recommends a move for a task that cannot run where its data is, or the outdated copy if that data is gone. */
-    Optional<Advice> adviseOnData(Task task, Optional<Node> dataNode) {
-        SortedMap<String, SortedSet<String>> volumes = new DataLocator(state).bindingVolumes(task);
-        if (volumes.isEmpty()) {
-            return Optional.empty();
-        }
-        String volume = volumes.firstKey();
-        if (dataNode.isEmpty()) {
-            return VolumeRecords.newestOutdatedNodeId(state, volume)
-                    .filter(_ -> volumes.values().stream().flatMap(Set::stream)
-                            .allMatch(node -> state.node(node).isEmpty()))
-                    .map(node -> new Advice("return to the outdated copy on " + VolumeMoves.nodeName(state, node)
-                            + ", which lacks everything that was written since it was moved",
-                            moveCommand(volume, "", node, true)))
-                    .or(() -> adviseOnSplitData(volumes));
-        }
-        Node holder = dataNode.get();
-        boolean drained = holder.getAvailability() == Node.Availability.DRAIN;
-        if (!VolumeMoves.canSend(state, holder.getId(), volumes.keySet()) || holder.getLeaving()
-                || !(drained || NodeUnavailability.of(holder).isEmpty())) {
-            return Optional.empty();
-        }
-        return ClusterCapacity.candidates(state).stream()
-                .filter(node -> canTransfer(node)
-                        && VolumeRecords.holder(state, volume, node.getId()).filter(copy -> !copy.getOutdated())
-                                .isEmpty()
-                        && ClusterCapacity.successorsBlocker(state, node, List.of(task)).isEmpty())
-                .min(Comparator.comparingInt(node -> state.loadOn(node.getId()).live()))
-                .map(node -> new Advice("move the data to " + NodeReference.of(state, node),
-                        moveCommand(volume, holder.getId(), node.getId(), false)));
-    }
-
-    /** Recommends a move that brings two of a task's volumes to one node. */
-    private Optional<Advice> adviseOnSplitData(SortedMap<String, SortedSet<String>> volumes) {
-        for (Map.Entry<String, SortedSet<String>> entry : volumes.entrySet()) {
-            String volume = entry.getKey();
-            SortedSet<String> sources = entry.getValue();
-            for (SortedSet<String> others : volumes.values()) {
-                if (Collections.disjoint(sources, others) && VolumeMoves.canSend(state, sources.first(), Set.of(volume))
-                        && state.node(others.first()).filter(this::canTransfer).isPresent()) {
-                    return Optional.of(new Advice("bring its volumes to one node",
-                            moveCommand(volume, sources.first(), others.first(), false)));
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    private boolean canTransfer(Node node) {
-        return VolumeMoves.findTransferProblem(state, node.getId()).isEmpty();
-    }
-
     /** Advises on a task whose agent found another marker beside the data than expected. */
     Advice adviseOnRefusal(Task failed) {
         ErrorReason reason = ErrorReasons.of(failed);
@@ -212,7 +149,7 @@ record MoveCauses(ClusterState state) {
                 "mure volume rm --outdated " + volume);
     }
 
-    private String moveCommand(String volume, String sourceId, String targetId, boolean useOutdated) {
+    String moveCommand(String volume, String sourceId, String targetId, boolean useOutdated) {
         boolean needsSource = !sourceId.isEmpty() && state.objectNamed(NamedObject.KindCase.VOLUME, volume).stream()
                 .flatMap(record -> record.getVolume().getHoldersList().stream()).filter(holder -> !holder.getOutdated())
                 .count() > 1;

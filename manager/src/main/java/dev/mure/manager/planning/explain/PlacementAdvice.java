@@ -86,8 +86,8 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
         };
     }
 
-    Advice adviseOnData(Task task, Optional<Node> holder) {
-        Optional<Advice> move = new MoveCauses(state).adviseOnData(task, holder);
+    Advice adviseOnData(Task task, Optional<Node> holder, DataCauses data) {
+        Optional<Advice> move = data.adviseOnData(task, holder);
         Optional<Node> remaining = holder.filter(node -> !node.getLeaving());
         Optional<String> unmet = remaining.flatMap(Constraints.of(spec(task).getPlacement())::firstUnmetBy);
         if (unmet.isPresent()) {
@@ -99,7 +99,8 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
         if (repair.isPresent()) {
             // The service is down while a move copies its data, and the move may be refused.
             return new Advice(
-                    repair.get().text() + move.map(other -> ", or move the data with '" + other.command() + "'")
+                    repair.get().text() + move.filter(other -> other.choices().isEmpty())
+                            .map(other -> ", or " + other.text() + " with '" + other.command() + "'")
                             .orElse(""),
                     repair.get().command(), repair.get().action());
         }

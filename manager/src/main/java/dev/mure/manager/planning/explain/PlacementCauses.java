@@ -56,23 +56,24 @@ final class PlacementCauses {
     }
 
     /** Returns the cause of a task for which the scheduler found no node. */
-    Cause of(Task task) {
+    Cause of(Task task, DataCauses data) {
         String error = task.getStatus().getError();
         String cacheKey = task.getServiceId() + '/' + task.getRevision() + '/' + task.getOnlyNodeId() + '/' + error;
-        return cache.computeIfAbsent(cacheKey, _ -> unschedulable(task)
+        return cache.computeIfAbsent(cacheKey, _ -> unschedulable(task, data)
                 .setError(error)
                 .setSince(task.getMeta().getCreatedAt())
                 .setKey(ProblemKeys.placement(task.getServiceId()))
                 .setUrgencyIf(slot -> SlotCauses.isServing(state, slot), Urgency.URGENCY_WAITS));
     }
 
-    private Cause unschedulable(Task task) {
+    private Cause unschedulable(Task task, DataCauses data) {
         Optional<SortedSet<String>> holders = dataLocator.allowedNodes(task).required();
         if (holders.isPresent()) {
             List<Node> holderNodes = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
             if (holderNodes.stream()
-                    .noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
-                return dataUnavailable(task, holderNodes.stream().findFirst());
+                    .noneMatch(node -> NodeUnavailability.of(node).isEmpty()
+                            && dataLocator.meetsConstraints(task, node.getId()))) {
+                return dataUnavailable(task, holderNodes.stream().findFirst(), data);
             }
         }
         if (rejections == null) {
@@ -90,9 +91,9 @@ final class PlacementCauses {
     }
 
     /** A task is waiting for the node that holds its data; {@code holder} is empty if that node was removed. */
-    private Cause dataUnavailable(Task task, Optional<Node> holder) {
+    private Cause dataUnavailable(Task task, Optional<Node> holder, DataCauses data) {
         Cause cause = new Cause(ProblemKind.DATA_ELSEWHERE, Urgency.URGENCY_BROKEN, task.getStatus().getError(),
-                () -> advice.adviseOnData(task, holder))
+                () -> advice.adviseOnData(task, holder, data))
                 .setOrigins(() -> UnavailableNodes.origins(holder.stream()));
         BackupCauses backups = new BackupCauses(state, nowMillis);
         return holder.isPresent() ? backups.offerBackupsOf(holder.get(), cause) : backups.offerBackupsOf(task, cause);
@@ -124,12 +125,6 @@ final class PlacementCauses {
         return compatible.stream().anyMatch(RequiredDevices.of(revision)::isMetBy)
                 ? ProblemKind.NODES_NOT_IN_USE
                 : ProblemKind.DEVICE_MISSING;
-    }
-
-    private boolean meetsConstraints(Task task, Node node) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node))
-                .isEmpty();
     }
 
     /**

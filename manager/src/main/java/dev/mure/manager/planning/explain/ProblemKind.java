@@ -23,6 +23,8 @@ public enum ProblemKind {
     VOLUME_BEING_REMOVED,
     DATA_IN_USE,
     VOLUME_OUTDATED,
+    // Services do not share a volume that they all name.
+    VOLUME_SPLIT,
     // Problems of a move or restore of a volume.
     VOLUME_MOVING, MOVE_CANCELLED,
     // A task cannot be prepared or started.

@@ -25,13 +25,15 @@ final class SlotCauses {
 
     private final ClusterState state;
     private final long nowMillis;
+    private final DataCauses data;
     private final RemovalFence fence;
     private final MoveFence moves;
     private final TaskProblem taskProblems;
     private final PlacementCauses placements;
     private final FailureCauses failures;
 
-    SlotCauses(ClusterState state, long nowMillis) {
+    SlotCauses(ClusterState state, long nowMillis, DataCauses data) {
+        this.data = data;
         this.state = state;
         this.nowMillis = nowMillis;
         this.fence = new RemovalFence(state);
@@ -65,7 +67,7 @@ final class SlotCauses {
             return Optional.of(nodeDown(task));
         }
         if (EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty()) {
-            return Optional.of(placements.of(task));
+            return Optional.of(placements.of(task, data));
         }
         if (EffectiveTaskState.isWaitingForRegistry(task)) {
             return Optional.of(failures.failed(task, 0));

@@ -68,6 +68,17 @@ public final class NodeCapacity {
         return capacity;
     }
 
+    /** Returns a copy for trying placements without addresses. */
+    NodeCapacity copy() {
+        NodeCapacity copy = new NodeCapacity(state, node);
+        copy.nanoCpus = nanoCpus;
+        copy.memoryBytes = memoryBytes;
+        copy.uncountedHolders.putAll(uncountedHolders);
+        copy.reservedPorts.addAll(reservedPorts);
+        copy.countAdjustments.putAll(countAdjustments);
+        return copy;
+    }
+
     private void countPeakOnly(SharedSlot slot) {
         List<Task> tasksOnNode = state.tasksOfSlot(slot.serviceId(), slot.slot())
                 .stream()

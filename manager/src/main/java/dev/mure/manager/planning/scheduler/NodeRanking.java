@@ -31,6 +31,7 @@ import java.util.TreeSet;
  * <ol>
  * <li>the node's disks work;</li>
  * <li>the service does not fail repeatedly on the node;</li>
+ * <li>the node fits all services that share volumes with the task ({@link VolumeGroups});</li>
  * <li>the fewest infrastructure failures of the task's slot;</li>
  * <li>the spread group with the fewest tasks of the service;</li>
  * <li>the fewest tasks of the service;</li>
@@ -68,6 +69,7 @@ final class NodeRanking {
     private final Map<TaskClass, String> reasons = new HashMap<>();
     private final DataLocator data;
     private final RemovalFence fence;
+    private final VolumeGroups volumeGroups;
     /**
      * The last computed class of each task that data ties to nodes, by task id. Recomputing could give another result,
      * because data that other tasks of the service have claimed is no longer unused.
@@ -87,6 +89,12 @@ final class NodeRanking {
             candidates.add(candidate);
             byNode.put(node.getId(), candidate);
         }
+        volumeGroups = new VolumeGroups(state, data, candidates.stream().map(candidate -> candidate.capacity).toList());
+    }
+
+    /** Returns the queue in the order in which its tasks must be placed. */
+    List<Task> inPlacementOrder(List<Task> queue) {
+        return volumeGroups.together(queue);
     }
 
     /** True if placing the task may succeed. Must be called before any task is placed. */
@@ -160,6 +168,7 @@ final class NodeRanking {
                 predecessor.map(old -> byNode.get(old.getNodeId())).map(match -> match.position).orElse(-1);
         int leaving = predecessor.filter(TaskStates::isLive).isPresent() ? 1 : 0;
         Map<String, Integer> failures = failuresByNode(task);
+        Set<String> fitGroup = volumeGroups.preferredNodes(task);
         Set<String> avoided = failingNodes.computeIfAbsent(taskClass.withoutLocation(),
                 key -> FailingNodes.of(state, taskClass.serviceId(), taskClass.revision(), nowMillis));
         GroupCounts groupCounts =
@@ -170,7 +179,7 @@ final class NodeRanking {
             boolean isPredecessorNode = candidate.position == predecessorPosition;
             int discount = isPredecessorNode ? leaving : 0;
             Ranked next = new Ranked(candidate, avoided.contains(candidate.nodeId()),
-                    failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
+                    fitGroup.contains(candidate.nodeId()), failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
                     serviceTasks[candidate.position] - discount, candidate.liveTasks - discount, isPredecessorNode);
             // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
             if ((best.isEmpty() || next.isBetterThan(best.get()))
@@ -209,6 +218,7 @@ final class NodeRanking {
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
         serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
+        volumeGroups.recordPlacement(task, candidate.nodeId());
         reasons.clear();
         return new NodeAssignment(candidate.nodeId(), addresses,
                 candidate.capacity.assignGenericResources(task, requirements));
@@ -333,7 +343,8 @@ final class NodeRanking {
         }
     }
 
-    private record Ranked(Candidate candidate, boolean isAvoided, int failures, GroupCounts groupCounts,
+    private record Ranked(Candidate candidate, boolean isAvoided, boolean fitsVolumeGroup, int failures,
+            GroupCounts groupCounts,
             int serviceTasks, int liveTasks,
             boolean isPredecessorNode) {
 
@@ -347,6 +358,9 @@ final class NodeRanking {
             }
             if (isAvoided != other.isAvoided) {
                 return other.isAvoided;
+            }
+            if (fitsVolumeGroup != other.fitsVolumeGroup) {
+                return fitsVolumeGroup;
             }
             if (failures != other.failures) {
                 return failures < other.failures;

@@ -100,7 +100,7 @@ public final class Scheduler implements Planner {
         }
         int placed = 0;
         placeable.sort(QUEUE_ORDER);
-        for (Task task : placeable) {
+        for (Task task : ranking.inPlacementOrder(placeable)) {
             Optional<NodeRanking.NodeAssignment> assignment = ranking.place(task);
             if (assignment.isEmpty()) {
                 unschedulable.add(task);

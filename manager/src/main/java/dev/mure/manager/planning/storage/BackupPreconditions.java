@@ -26,6 +26,10 @@ public final class BackupPreconditions {
                     ? "no node has the volume: backups begin once a service has used it"
                     : NOT_LOCAL);
         }
+        if (!SplitVolumes.of(state, state.objectNamed(KindCase.VOLUME, volume).orElseThrow()).isEmpty()) {
+            return Optional.of("its services use separate copies on different nodes, and a backup has one source:"
+                    + " 'mure explain' shows how to unite them");
+        }
         if (holders.size() > 1) {
             return Optional.of(holders.size() + " nodes each have their own volume of this name, and a backup has one"
                     + " source: give each replica its own name, such as " + volume + "-{{.Task.Slot}}");

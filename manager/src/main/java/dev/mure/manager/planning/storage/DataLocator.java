@@ -4,7 +4,9 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -14,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -30,7 +33,8 @@ import java.util.stream.Stream;
  * <ol>
  * <li><b>Own data.</b> The task's slot has used the volume on a node, and must return there.
  * <li><b>Inherited data.</b> Some nodes have data that only other services used, for example a removed one. The task
- * must run on one of them, unless other slots of its service have taken them all.
+ * must run on one of them, unless other slots of its service have taken them all. Data that was found on a
+ * node comes first, but does not bind a task whose constraints exclude that node.
  * <li><b>No data.</b> The task may start anywhere, with an empty volume.
  * </ol>
  *
@@ -65,7 +69,7 @@ public final class DataLocator {
         DataNodes allowed = DataNodes.ANY;
         for (String volume : LocalVolumes.of(state, task)) {
             Optional<SortedSet<String>> required =
-                    followsItsData(task) ? requiredNodes(volume, task, liveTasks) : Optional.empty();
+                    followsItsData(state, task) ? requiredNodes(volume, task, liveTasks) : Optional.empty();
             DataNodes nodes = new DataNodes(required, index(volume).closedNodes);
             allowed = allowed
                     .intersect(index(volume).move.map(move -> duringMove(nodes, move, volume, task)).orElse(nodes));
@@ -112,7 +116,7 @@ public final class DataLocator {
 
     /** True if the task's slot has data of its own on a node other than the task's, and must return to it. */
     boolean isAwayFromItsData(Task task) {
-        return followsItsData(task) && LocalVolumes.of(state, task).stream()
+        return followsItsData(state, task) && LocalVolumes.of(state, task).stream()
                 .filter(volume -> !followsMove(volume, task))
                 .flatMap(volume -> nodeWithOwnData(volume, task).stream())
                 .anyMatch(node -> !node.equals(task.getNodeId()));
@@ -128,7 +132,7 @@ public final class DataLocator {
     }
 
     /** False if the task is pinned to a node, has opted out with {@code --volume-elsewhere}, or has lost its revision. */
-    private boolean followsItsData(Task task) {
+    static boolean followsItsData(ClusterState state, Task task) {
         return task.getOnlyNodeId().isEmpty() && state.revision(task.getServiceId(), task.getRevision())
                 .filter(revision -> !revision.getTask().getPlacement().getVolumesElsewhere()).isPresent();
     }
@@ -139,14 +143,41 @@ public final class DataLocator {
         if (ownNode.isPresent()) {
             return Optional.of(new TreeSet<>(Set.of(ownNode.get())));
         }
-        SortedSet<String> inheritable = new TreeSet<>();
+        NavigableSet<String> inheritable = new TreeSet<>();
         for (String node : index(volume).nodesUsedOnlyByOthers(task.getServiceId())) {
-            boolean takenByAnotherSlot = liveTasks.applyAsInt(node) > liveTasksOfSlot(task, node);
+            boolean takenByAnotherSlot = liveTasks.applyAsInt(node) > liveTasksOfSlot(task, node)
+                    && !LocalVolumes.isPerSlot(state, task, volume);
             if (!takenByAnotherSlot && !index(volume).isReleased(task, node)) {
                 inheritable.add(node);
             }
         }
+        Optional<String> found = index(volume).foundNodeId.filter(inheritable::contains);
+        if (found.isPresent() && meetsConstraints(task, found.get())) {
+            inheritable.retainAll(Set.of(found.get()));
+        } else {
+            found.ifPresent(inheritable::remove);
+        }
         return inheritable.isEmpty() ? Optional.empty() : Optional.of(inheritable);
+    }
+
+    /** True if the node meets the task's constraints, regardless of its availability, or was removed. */
+    public boolean meetsConstraints(Task task, String nodeId) {
+        Optional<Node> node = state.node(nodeId);
+        return node.isEmpty() || state.revision(task.getServiceId(), task.getRevision())
+                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node.get()))
+                .isEmpty();
+    }
+
+    /** Returns the node on which the slot has used the volume, according to the volume's record. */
+    public Optional<String> recordedNodeId(String volume, SlotKey slot) {
+        return Optional.ofNullable(index(volume).nodeBySlot.get(slot));
+    }
+
+    /** True if the volume's record lets a service that is new to the volume start on the node. */
+    public boolean admitsNewUser(String volume, String nodeId) {
+        VolumeIndex index = index(volume);
+        return !index.closedNodes.containsKey(nodeId) && index.foundNodeId.map(nodeId::equals)
+                .orElse(index.servicesByNode.isEmpty() || index.servicesByNode.containsKey(nodeId));
     }
 
     /** The volume's record lags behind a slot's first start, so until it names the slot, the slot's tasks decide. */
@@ -192,7 +223,7 @@ public final class DataLocator {
     private VolumeIndex index(String volume) {
         return indexes.computeIfAbsent(volume,
                 _ -> new VolumeIndex(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
-                        .map(object -> object.getVolume().getHoldersList()).orElse(List.of()), fence.moveOf(volume)));
+                        .orElseGet(NamedObject::getDefaultInstance), fence.moveOf(volume)));
     }
 
     /** A volume's record, indexed because thousands of pending tasks may look it up. */
@@ -200,12 +231,14 @@ public final class DataLocator {
         final Map<SlotKey, String> nodeBySlot = new HashMap<>();
         final SortedMap<String, PlacementFailure> closedNodes = new TreeMap<>();
         final Optional<VolumeMove> move;
+        final Optional<String> foundNodeId;
         private final Map<String, Set<String>> servicesByNode = new HashMap<>();
         private final Map<String, Set<SlotKey>> releasedByNode = new HashMap<>();
 
-        VolumeIndex(List<VolumeHolder> holders, Optional<VolumeMove> move) {
+        VolumeIndex(NamedObject record, Optional<VolumeMove> move) {
             this.move = move;
-            for (VolumeHolder holder : holders) {
+            this.foundNodeId = VolumeRecords.foundNodeId(record);
+            for (VolumeHolder holder : record.getVolume().getHoldersList()) {
                 String node = holder.getNodeId();
                 Set<SlotKey> released = Set.copyOf(holder.getReleasedSlotsList());
                 releasedByNode.put(node, released);

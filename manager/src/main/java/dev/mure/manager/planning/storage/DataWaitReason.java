@@ -4,8 +4,6 @@ import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
-import dev.mure.spec.placement.Constraints;
-import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Task;
@@ -54,27 +52,16 @@ public final class DataWaitReason {
                     .stream()
                     .map(volume -> volume.getKey() + " on " + names(volume.getValue()))
                     .collect(Collectors.joining(", ")) + ")"
-                    + "; 'mure volume move VOLUME NODE' moves a volume with its data" + adviseOnLoss(nodesByVolume);
+                    + "; 'mure explain' shows how to bring it together" + adviseOnLoss(nodesByVolume);
         }
-        if (nodes.stream().noneMatch(node -> meetsConstraints(task, node))) {
+        if (nodes.stream().noneMatch(node -> dataLocator.meetsConstraints(task, node))) {
             return "its data (" + volumes + ") is on " + names(nodes) + ", but its constraints require another node"
-                    + "; change them, or move the data with 'mure volume move "
-                    + nodesByVolume.keySet().iterator().next() + " NODE'"
-                    + (hasOtherCopy(task, nodesByVolume.keySet())
-                            ? "; " + releaseCommand(nodesByVolume) + " lets it start without that data"
-                            : "");
+                    + "; change them, or see 'mure explain' for how to move the data";
         }
         List<Optional<String>> problems = nodes.stream().map(node -> describeUnavailability(node)).toList();
         return "its data (" + volumes + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
                 ? ": " + schedulerReason
                 : ", " + problems.getFirst().orElseThrow() + adviseOnNode(task, nodes.getFirst(), nodesByVolume));
-    }
-
-    /** True if the constraints lead to a node with other data of the volumes, to which the user may want to return. */
-    private boolean hasOtherCopy(Task task, Set<String> volumes) {
-        return volumes.stream().flatMap(volume -> state.objectNamed(NamedObject.KindCase.VOLUME, volume).stream())
-                .flatMap(record -> record.getVolume().getHoldersList().stream())
-                .anyMatch(holder -> meetsConstraints(task, holder.getNodeId()));
     }
 
     private String adviseOnNode(Task task, String nodeId, Map<String, SortedSet<String>> nodesByVolume) {
@@ -98,7 +85,8 @@ public final class DataWaitReason {
     /** Leaves it to the move to check the other node's capacity. */
     private boolean mayMove(Task task, String sourceId, Set<String> volumes) {
         return VolumeMoves.canSend(state, sourceId, volumes) && state.nodes().stream()
-                .anyMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node.getId())
+                .anyMatch(node -> NodeUnavailability.of(node).isEmpty()
+                        && dataLocator.meetsConstraints(task, node.getId())
                         && BackupNodes.findTransferProblem(node).isEmpty());
     }
 
@@ -137,14 +125,6 @@ public final class DataWaitReason {
             }
         }
         return Optional.empty();
-    }
-
-    /** True if the node meets the task's constraints, regardless of its availability, or was removed. */
-    private boolean meetsConstraints(Task task, String nodeId) {
-        Optional<Node> node = state.node(nodeId);
-        return node.isEmpty() || state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node.get()))
-                .isEmpty();
     }
 
     /** Describes why the node is unavailable; empty if it accepts tasks. */

@@ -71,8 +71,20 @@ public final class LocalVolumes {
         return namedMounts(spec)
                 .filter(mount -> !mount.getReadOnly() && mount.getVolumeOptions().getDriverConfig().getOptionsList()
                         .stream().noneMatch(option -> option.getKey().equals("device")))
-                .map(Mount::getSource).filter(name -> local.contains(name) && !PER_SLOT_TEMPLATE.matcher(name).find())
+                .map(Mount::getSource).filter(name -> local.contains(name) && !isPerSlot(name))
                 .distinct().toList();
+    }
+
+    /** True if the name is a template that gives each slot its own volume. */
+    static boolean isPerSlot(String name) {
+        return PER_SLOT_TEMPLATE.matcher(name).find();
+    }
+
+    /** True if the volume is named after the task's slot, so that no other slot of its service can use it. */
+    static boolean isPerSlot(ClusterState state, Task task, String volume) {
+        return state.revision(task.getServiceId(), task.getRevision()).stream()
+                .flatMap(revision -> namedMounts(revision.getTask())).map(Mount::getSource)
+                .anyMatch(name -> isPerSlot(name) && ExpandedSpec.expand(state, task, name).equals(volume));
     }
 
     /** True if the spec mounts a named volume, which outlives the task. */

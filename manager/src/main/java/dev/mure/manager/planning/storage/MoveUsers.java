@@ -50,7 +50,7 @@ public final class MoveUsers {
         Map<SlotKey, Set<String>> volumesBySlot = new HashMap<>();
         for (NamedObject record : VolumeRecords.onNode(state, nodeId)) {
             VolumeRecords.holder(record, nodeId).stream().flatMap(VolumeRecords::users)
-                    .filter(slot -> !slot.equals(VolumeRecords.FUTURE_USER))
+                    .filter(slot -> !slot.getServiceId().isEmpty())
                     .forEach(slot -> volumesBySlot.computeIfAbsent(slot, _ -> new HashSet<>()).add(record.getName()));
         }
         SortedSet<String> tied = new TreeSet<>(Set.of(volume));

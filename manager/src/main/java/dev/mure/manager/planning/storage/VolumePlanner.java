@@ -118,8 +118,11 @@ public final class VolumePlanner implements Planner {
 
     /** Records that the task's slot has its data on the task's node. */
     static void recordUse(ClusterState state, String volume, Task task, Map<String, NamedObject> updated) {
+        // A stand-in has no service id. It stays for a task that came to the node only by chance.
         updated.put(volume, VolumeRecords.with(recordOf(state, volume, task, updated), task.getNodeId(),
-                VolumeRecords.slotOf(task), service -> state.service(service).isEmpty()));
+                VolumeRecords.slotOf(task), service -> service.isEmpty()
+                        ? DataLocator.followsItsData(state, task)
+                        : state.service(service).isEmpty()));
     }
 
     private static void recordStart(ClusterState state, Task task, Map<String, NamedObject> updated) {

@@ -30,7 +30,24 @@ public final class VolumeRecords {
      */
     static final SlotKey FUTURE_USER = SlotKey.getDefaultInstance();
 
+    /**
+     * Stands in for the user of data that was found on a node, until a slot that follows its data has run there. Older
+     * managers take it for the slot of a removed service.
+     */
+    static final SlotKey FOUND_DATA = SlotKey.newBuilder().setSlot(1).build();
+
     private VolumeRecords() {}
+
+    /** Creates the record of a volume that a node had before any task used it. */
+    public static NamedObject found(Mount mount, String nodeId) {
+        return with(create(mount), List.of(VolumeHolder.newBuilder().setNodeId(nodeId).addSlots(FOUND_DATA).build()));
+    }
+
+    /** Returns the node on which the volume's data was found, as long as no slot has taken it over. */
+    public static Optional<String> foundNodeId(NamedObject volume) {
+        return volume.getVolume().getHoldersList().stream()
+                .filter(holder -> holder.getSlotsList().contains(FOUND_DATA)).map(VolumeHolder::getNodeId).findFirst();
+    }
 
     /** Creates a record without holders. */
     static NamedObject empty(String name) {
@@ -48,10 +65,12 @@ public final class VolumeRecords {
      * volume.
      */
     static NamedObject create(String name, TaskSpec spec) {
-        Mount mount =
-                LocalVolumes.namedMounts(spec).filter(other -> other.getSource().equals(name)).findFirst()
-                        .orElseThrow();
-        return empty(name).toBuilder()
+        return create(LocalVolumes.namedMounts(spec).filter(mount -> mount.getSource().equals(name)).findFirst()
+                .orElseThrow());
+    }
+
+    private static NamedObject create(Mount mount) {
+        return empty(mount.getSource()).toBuilder()
                 .addAllLabels(mount.getVolumeOptions().getLabelsList())
                 .setVolume(VolumeData.newBuilder()
                         .addAllOptions(mount.getVolumeOptions().getDriverConfig().getOptionsList()))
@@ -224,7 +243,7 @@ public final class VolumeRecords {
         return generations;
     }
 
-    static SlotKey slotOf(Task task) {
+    public static SlotKey slotOf(Task task) {
         return SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
     }
 

@@ -79,7 +79,12 @@ public final class ExpandedSpec {
         if (!TaskTemplate.isTemplated(text)) {
             return text;
         }
-        Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
+        return expand(state, state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance), task, text);
+    }
+
+    /** Expands one value for a task of a service that need not exist yet. */
+    public static String expand(ClusterState state, Service owner, Task task, String text) {
+        Service service = owner;
         int slot = task.getSlot();
         if (service.hasOneOff()) {
             OneOff run = service.getOneOff();

@@ -363,7 +363,7 @@ public final class InMemoryManager implements AutoCloseable {
                         new EncryptionKeys(() -> KEYS, new Random(2))),
                 new StreamCalls(state, streams), events, overview,
                 new LostHistoryCalls(decisions, state, leaderClient, quorum, histories, divergenceReports),
-                new ExplainCalls(reads, state::nowMillis, observer));
+                new ExplainCalls(reads, state::nowMillis, observer, this::queryAgent));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
                 () -> KEYS, this::queryAgent, reporter, divergenceReports, failures, new StateCopySender(_ -> {
                     throw new IOException("this manager has no log");

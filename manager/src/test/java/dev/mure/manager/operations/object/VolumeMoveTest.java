@@ -429,7 +429,7 @@ class VolumeMoveTest {
         split.createService("other", "log");
         split.web.settleFor(6_000).update(spec -> MoveScenario.mount(spec, "log")).settleFor(6_000);
         assertThat(new Explanations(split.web.state(), split.web.now(), ManagerObservations.HEALTHY).all().getFirst()
-                .getCommand()).isEqualTo("mure volume move data n2");
+                .getCommand()).isEqualTo("mure volume move data n2 --plan");
 
         split.moveTo("n2").runUntil(Phase.COMPLETED).web.settleFor(6_000);
 

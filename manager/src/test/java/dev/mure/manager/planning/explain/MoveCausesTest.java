@@ -81,7 +81,8 @@ class MoveCausesTest {
     void aDrainOffersAMoveOnlyIfAnotherNodeCanTakeTheData() {
         Scenario web = new MoveScenario().web.availability("n1", Node.Availability.DRAIN).settle();
         assertThat(explain(web).getFirst().getStep())
-                .isEqualTo("make n1 active again, or move the data with 'mure volume move data n2'");
+                .isEqualTo("make n1 active again, or check what a move of the data to n2 would do"
+                        + " with 'mure volume move data n2 --plan'");
         assertThat(explain(web).toString()).doesNotContain("release");
 
         web.nodeDown("n2").nodeDown("n3").settle();

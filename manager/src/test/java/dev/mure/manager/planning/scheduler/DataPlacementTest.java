@@ -94,7 +94,7 @@ class DataPlacementTest {
         PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), volume("log"))
                 .volumeHolders("data", "n1:db.1").volumeHolders("log", "n2:db.1").tasks("db", 1);
         assertThat(scenario.pendingReason("db.1")).isEqualTo("its data is not in one place (data on n1, log on n2);"
-                + " 'mure volume move VOLUME NODE' moves a volume with its data;"
+                + " 'mure explain' shows how to bring it together;"
                 + " 'mure volume release VOLUME' lets it start empty elsewhere");
         assertThat(scenario.volumeHolders("log", "n2:").placement("db")).isEqualTo("n1");
     }

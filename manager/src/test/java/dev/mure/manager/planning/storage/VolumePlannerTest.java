@@ -379,9 +379,8 @@ class VolumePlannerTest {
         pinTo(web, "n1");
         assertThat(web.placement()).as("the old task keeps serving").isEqualTo("1@n2 1@");
         assertThat(web.newest(1).getStatus().getError())
-                .isEqualTo("its data (data) is on n2, but its constraints require another node; change them, or move"
-                        + " the data with 'mure volume move data NODE'; 'mure volume release data' lets it start"
-                        + " without that data");
+                .isEqualTo("its data (data) is on n2, but its constraints require another node; change them, or see"
+                        + " 'mure explain' for how to move the data");
         release(web).leaderChange().settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1");
         assertThat(holders(web)).isEqualTo("n1:1 n2:");

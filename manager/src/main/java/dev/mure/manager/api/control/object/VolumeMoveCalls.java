@@ -14,6 +14,7 @@ import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentQuery;
@@ -27,6 +28,7 @@ import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.PlanVolumeMoveResponse;
 import dev.mure.v1.TransferProgress;
+import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMeasured;
 import dev.mure.v1.VolumeMove;
 import java.time.Duration;
@@ -97,7 +99,16 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
                 .addAllUsers(MoveUsers.followers(state, move).stream().map(task -> MoveUsers.slotName(state, task))
                         .toList());
         if (!move.getUseOutdated()) {
-            VolumeMeasured measured = measure(state, move);
+            VolumeMeasured.Builder measured = measureSource(state, move);
+            for (String volume : move.getVolumesList()) {
+                VolumeMeasured onTarget = measure(state, move.getTargetNodeId(), volume);
+                measured.setFreeBytes(onTarget.getFreeBytes());
+                if (onTarget.getFiles() > 0) {
+                    plan.addDisplacedBuilder().setVolume(volume).setMeasured(onTarget).setOutdated(VolumeRecords
+                            .holder(state, volume, move.getTargetNodeId()).filter(VolumeHolder::getOutdated)
+                            .isPresent());
+                }
+            }
             double seconds = SECONDS_PER_MOVE + measured.getChangingBytes() * SECONDS_PER_CHANGING_BYTE
                     + measured.getFiles() * SECONDS_PER_FILE;
             plan.setMeasured(measured).setDowntime(Durations.fromMillis(Math.round(seconds * 1_000)));
@@ -105,7 +116,8 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         return plan.build();
     }
 
-    private VolumeMeasured measure(ClusterState state, VolumeMove move) throws RejectedException, InterruptedException {
+    private VolumeMeasured.Builder measureSource(ClusterState state, VolumeMove move)
+            throws RejectedException, InterruptedException {
         VolumeMeasured.Builder total = VolumeMeasured.newBuilder().setExists(true);
         for (String volume : move.getVolumesList()) {
             VolumeMeasured measured = measure(state, move.getSourceNodeId(), volume);
@@ -116,8 +128,11 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
             total.setSizeBytes(total.getSizeBytes() + measured.getSizeBytes())
                     .setFiles(total.getFiles() + measured.getFiles())
                     .setChangingBytes(total.getChangingBytes() + measured.getChangingBytes());
+            if (measured.getChangedAt().getSeconds() > total.getChangedAt().getSeconds()) {
+                total.setChangedAt(measured.getChangedAt());
+            }
         }
-        return total.setFreeBytes(measure(state, move.getTargetNodeId(), move.getVolumes(0)).getFreeBytes()).build();
+        return total;
     }
 
     private VolumeMeasured measure(ClusterState state, String nodeId, String volume)

@@ -6,6 +6,7 @@ import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
+import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.CreateRun;
@@ -23,6 +24,7 @@ import dev.mure.manager.planning.RecurringFailures;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -39,6 +41,7 @@ import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import java.util.ArrayList;
@@ -55,6 +58,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     private final LongSupplier stateClock;
     private final ServiceWatches watches;
     private final ImageResolver images;
+    private final VolumeQuery volumes;
     private final UpdatePlans plans;
 
     /**
@@ -70,7 +74,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         this.stateClock = stateClock;
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
-        this.plans = new UpdatePlans(forecaster, images);
+        this.volumes = new VolumeQuery(agents, reads::stale);
+        this.plans = new UpdatePlans(forecaster, this::update);
     }
 
     @Override
@@ -80,14 +85,13 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             CreateService creation = new CreateService(ids.next(), request.getSpec(), RequestLogin.of(request),
                     images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty(),
                     false, request.getMessage());
-            return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
+            return request.hasArrival()
+                    ? new ImportService(creation, request.getArrival())
+                    : volumes.adopting(creation, List.of(request.getSpec()));
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
-        methods.write(ControlGrpc.getUpdateServiceMethod(), received -> {
-            UpdateServiceRequest request = images.pin(received);
-            return new UpdateService(request, images.resolve(request));
-        });
+        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> update(images.pin(request)));
         methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(images.pin(request.getUpdate())));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
@@ -105,6 +109,11 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                 (request, state) -> new RolloutQuery(request).run(state, stateClock.getAsLong()));
         methods.add(ControlGrpc.getWatchServiceMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> watches.open(request, (ServerCallStreamObserver<ServiceProgress>) out)));
+    }
+
+    private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
+            throws RejectedException, InterruptedException {
+        return volumes.adopting(new UpdateService(request, images.resolve(request)), List.of(request.getSpec()));
     }
 
     private static ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {

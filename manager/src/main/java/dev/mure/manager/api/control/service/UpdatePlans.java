@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.service;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.operations.NextState;
@@ -8,7 +9,6 @@ import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.ResolvedSpec;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
-import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.replication.leader.Decision;
@@ -42,17 +42,18 @@ import java.util.stream.Collectors;
 final class UpdatePlans {
 
     private final Forecaster forecaster;
-    private final ImageResolver images;
+    private final ControlMethods.WriteHandler<UpdateServiceRequest, UpdateServiceResponse> updates;
 
-    UpdatePlans(Forecaster forecaster, ImageResolver images) {
+    UpdatePlans(Forecaster forecaster,
+            ControlMethods.WriteHandler<UpdateServiceRequest, UpdateServiceResponse> updates) {
         this.forecaster = forecaster;
-        this.images = images;
+        this.updates = updates;
     }
 
     PlanUpdateResponse plan(UpdateServiceRequest update)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         DryRun<UpdateServiceResponse> dryRun =
-                forecaster.dryRun(Decision.prepare(() -> new UpdateService(update, images.resolve(update))));
+                forecaster.dryRun(Decision.prepare(() -> updates.decision(update)));
         UpdateServiceResponse response = dryRun.result().response();
         Service service = dryRun.state().service(response.getId()).orElseThrow();
         ServiceSpec requested = ResolvedSpec.of(dryRun.state(), response.getId(), update.getSpec());

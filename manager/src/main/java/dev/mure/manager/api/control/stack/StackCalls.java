@@ -1,11 +1,13 @@
 package dev.mure.manager.api.control.stack;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
@@ -38,6 +40,7 @@ import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
@@ -105,11 +108,22 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
         if (!caller.isDeployer()) {
-            return new DeployStack(request, resolveImages(request), ids, caller.describe());
+            return adoptingVolumes(new DeployStack(request, resolveImages(request), ids, caller.describe()),
+                    request.getStack());
         }
         RestrictedDeployment restricted = new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
         restricted.check(state);
-        return restricted.with(resolveImages(request));
+        return adoptingVolumes(restricted.with(resolveImages(request)), request.getStack());
+    }
+
+    private Decision<DeployStackResponse> adoptingVolumes(Decision<DeployStackResponse> deployment, StackSpec stack)
+            throws InterruptedException {
+        List<ServiceSpec> specs = new ArrayList<>();
+        for (StackService service : stack.getServicesList()) {
+            specs.add(service.getSpec().toBuilder().clearLabels()
+                    .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack.getName())).build());
+        }
+        return new VolumeQuery(agents, reads::stale).adopting(deployment, specs);
     }
 
     private Decision<RollBackStackResponse> rollback(RollBackStackRequest request, Caller caller) {

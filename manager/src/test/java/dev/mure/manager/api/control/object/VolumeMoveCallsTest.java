@@ -12,6 +12,7 @@ import dev.mure.v1.GetVolumeMoveResponse;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.PlanVolumeMoveResponse;
 import dev.mure.v1.TransferProgress;
+import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import io.grpc.Status;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,17 @@ class VolumeMoveCallsTest {
         assertThat(plan.getMeasured()).isEqualTo(source.toBuilder().setFreeBytes(7).build());
         assertThat(plan.getDowntime().getSeconds()).isEqualTo(6);
         assertThat(plan.getUsersList()).containsExactly("web.1");
+    }
+
+    @Test
+    void aPlanNamesTheDataThatItWouldDisplace() throws Exception {
+        VolumeMeasured data = VolumeMeasured.newBuilder().setExists(true).setFiles(3).build();
+
+        PlanVolumeMoveResponse plan =
+                plan("n2", (_, _, _) -> AgentResponse.newBuilder().setVolumeMeasured(data).build());
+
+        assertThat(plan.getDisplacedList())
+                .containsExactly(VolumeCopy.newBuilder().setVolume("data").setMeasured(data).build());
     }
 
     @Test

@@ -1,0 +1,79 @@
+package dev.mure.manager.api.control;
+
+import com.google.protobuf.Message;
+import dev.mure.features.Feature;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AgentResult;
+import dev.mure.manager.api.common.FanOut;
+import dev.mure.manager.api.common.ReconnectGrace;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.service.VolumeAdoption;
+import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Deadline;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
+import dev.mure.v1.FindVolumes;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.VolumeCopy;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Queries all nodes concurrently for the volumes that their engines have. */
+public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+    /** Queries for the specs' unknown volumes, and extends their decision by the {@link VolumeAdoption}. */
+    public <R extends Message> Decision<R> adopting(Decision<R> decision, List<ServiceSpec> specs)
+            throws InterruptedException {
+        return VolumeAdoption.extend(decision, specs, run(VolumeAdoption.unknownVolumes(state.get(), specs)));
+    }
+
+    /** Sends nothing if there are no volumes. */
+    public VolumeSurvey run(Set<String> volumes) throws InterruptedException {
+        if (volumes.isEmpty()) {
+            return VolumeSurvey.NONE;
+        }
+        Deadline deadline = Deadline.after(LeaderForwarding.waitBudget(TIMEOUT, LeaderForwarding.timeLeft()));
+        AgentQuery query =
+                AgentQuery.newBuilder().setFindVolumes(FindVolumes.newBuilder().addAllVolumes(volumes)).build();
+        ReconnectGrace grace = new ReconnectGrace(state);
+        List<Node> nodes = state.get().nodes().stream()
+                .filter(node -> node.getDescription().getRuntime().equals("docker") && !node.getLeaving()).toList();
+        List<AgentResponse> responses = FanOut.queryAll(nodes, node -> queryNode(node, query, deadline, grace));
+        List<VolumeSurvey.Copy> copies = new ArrayList<>();
+        Set<String> silent = new HashSet<>();
+        for (int i = 0; i < nodes.size(); i++) {
+            if (!responses.get(i).hasVolumesFound()) {
+                silent.add(nodes.get(i).getId());
+            }
+            for (VolumeCopy copy : responses.get(i).getVolumesFound().getCopiesList()) {
+                copies.add(new VolumeSurvey.Copy(nodes.get(i), copy));
+            }
+        }
+        return new VolumeSurvey(volumes, copies, silent);
+    }
+
+    private AgentResponse queryNode(Node node, AgentQuery query, Deadline deadline, ReconnectGrace grace)
+            throws InterruptedException {
+        if (node.getState() == NodeState.NODE_STATE_DOWN
+                || !Feature.VOLUME_QUERY.isSupportedBy(node.getDescription())) {
+            return AgentResponse.getDefaultInstance();
+        }
+        AgentResult result = agents.tryQuery(node.getId(), query, deadline.remaining());
+        while (result.status().getCode() == Status.Code.UNAVAILABLE && !deadline.isExpired()
+                && grace.awaitRetry(node.getId())) {
+            result = agents.tryQuery(node.getId(), query, deadline.remaining());
+        }
+        return result.response();
+    }
+}

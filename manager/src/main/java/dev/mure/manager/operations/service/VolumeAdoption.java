@@ -1,0 +1,270 @@
+package dev.mure.manager.operations.service;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Message;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.scheduler.VolumeGroups;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.VolumeClient;
+import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.VolumeSurvey.Copy;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ShellQuoting;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ForeignWriter;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Lets the services of one request take over the volumes that nodes have without a record, for example from Docker
+ * Compose. Wherever a service may start without such data, the response gets a warning.
+ */
+public final class VolumeAdoption {
+
+    /** Bounds the query for volumes that are named after their slots. */
+    private static final int MAX_SLOTS = 1_000;
+    private static final int MAX_LISTED = 5;
+
+    private final ClusterState state;
+    private final VolumeSurvey survey;
+    private final List<Mutation> records = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    private record Use(VolumeClient client, Mount mount) {}
+
+    private VolumeAdoption(ClusterState state, VolumeSurvey survey) {
+        this.state = state;
+        this.survey = survey;
+    }
+
+    /** Returns the volumes of the specs for which the nodes must be queried. */
+    public static Set<String> unknownVolumes(ClusterState state, List<ServiceSpec> specs) {
+        return unknownAmong(state, usesByVolume(state, specs).keySet());
+    }
+
+    /**
+     * Extends a decision that creates or updates services.
+     *
+     * @param decision its response has the fields {@code warnings} and {@code index}
+     */
+    public static <R extends Message> Decision<R> extend(Decision<R> decision, List<ServiceSpec> specs,
+            VolumeSurvey survey) {
+        return (pending, nowMillis) -> new VolumeAdoption(pending, survey)
+                .addTo(decision.decide(pending, nowMillis), specs, nowMillis);
+    }
+
+    private <R extends Message> DecisionResult<R> addTo(DecisionResult<R> result, List<ServiceSpec> specs,
+            long nowMillis) throws RejectedException {
+        // Another request may have claimed a volume since the query.
+        Set<String> unknown = unknownAmong(state, survey.volumes());
+        Set<String> unrecorded = new TreeSet<>();
+        for (Map.Entry<String, List<Use>> volume : usesByVolume(state, specs).entrySet()) {
+            Optional<NamedObject> record = state.objectNamed(NamedObject.KindCase.VOLUME, volume.getKey());
+            if (record.isPresent()) {
+                VolumeRecords.foundNodeId(record.get()).flatMap(state::node)
+                        .ifPresent(node -> warnOfConstraints(volume.getValue(), node));
+            } else if (!unknown.contains(volume.getKey()) || !adopt(volume.getKey(), volume.getValue())) {
+                unrecorded.add(volume.getKey());
+            }
+        }
+        if (!unknown.isEmpty() && !survey.silentNodeIds().isEmpty()) {
+            warnOfSilentNodes(unknown);
+        }
+        List<Mutation> mutations = new ArrayList<>(records);
+        mutations.addAll(result.mutations());
+        if (!unrecorded.isEmpty()) {
+            warnings.addAll(VolumeGroups.warnings(NextState.of(state, mutations, nowMillis), unrecorded));
+        }
+        return warnings.isEmpty()
+                ? result
+                : new DecisionResult<>(mutations, result.request(), withWarnings(result.response(), mutations));
+    }
+
+    @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
+    private <R extends Message> R withWarnings(R response, List<Mutation> mutations) {
+        Descriptor type = response.getDescriptorForType();
+        Message.Builder extended = response.toBuilder();
+        for (String warning : warnings) {
+            extended.addRepeatedField(type.findFieldByName("warnings"), warning);
+        }
+        return (R) extended.setField(type.findFieldByName("index"), NextState.index(state, mutations)).build();
+    }
+
+    /** A service without replicas counts, because {@code mure run} uses the volumes of its first slot. */
+    private static Map<String, List<Use>> usesByVolume(ClusterState state, List<ServiceSpec> specs) {
+        Map<String, List<Use>> uses = new TreeMap<>();
+        for (ServiceSpec spec : specs) {
+            VolumeClient client = VolumeClient.of(state, spec);
+            if (spec.getTask().getPlacement().getVolumesElsewhere() || ImportPhases.isInProgress(client.service())) {
+                continue;
+            }
+            for (int slot = 1; slot <= Math.clamp(client.replicas(), 1, MAX_SLOTS); slot++) {
+                List<Mount> mounts = client.firstMountedBy(state, slot);
+                if (mounts.isEmpty()) {
+                    break;
+                }
+                for (Mount mount : mounts) {
+                    uses.computeIfAbsent(mount.getSource(), _ -> new ArrayList<>()).add(new Use(client, mount));
+                }
+            }
+        }
+        return uses;
+    }
+
+    /** A volume's record lags behind the placement of its first task, and behind a restore. */
+    private static Set<String> unknownAmong(ClusterState state, Set<String> volumes) {
+        Set<String> unknown = new TreeSet<>(volumes);
+        unknown.removeIf(volume -> state.objectNamed(NamedObject.KindCase.VOLUME, volume).isPresent()
+                || VolumeMoves.active(state, volume).isPresent());
+        if (unknown.isEmpty()) {
+            return unknown;
+        }
+        for (VolumeClient client : VolumeClient.all(state)) {
+            for (Task task : state.tasksOfService(client.service().getId())) {
+                if (TaskStates.isLive(task)) {
+                    LocalVolumes.of(state, task).forEach(unknown::remove);
+                }
+            }
+        }
+        return unknown;
+    }
+
+    /** Records the copy that changed last, unless no service can use it. Returns true if it was recorded. */
+    private boolean adopt(String volume, List<Use> uses) throws RejectedException {
+        List<Copy> copies = survey.copiesOf(volume).stream().filter(Copy::hasData)
+                .sorted(Comparator.comparing(Copy::changedAt).reversed()
+                        .thenComparing(copy -> !uses.stream().allMatch(use -> use.client().mayRunOn(copy.node())))
+                        .thenComparing(copy -> NodeUnavailability.of(copy.node()).isPresent())
+                        .thenComparing(copy -> copy.node().getName()))
+                .toList();
+        if (copies.isEmpty()) {
+            warnOfMissingData(volume, uses);
+            return false;
+        }
+        for (Copy copy : copies) {
+            checkWriters(copy, uses);
+        }
+        Copy newest = copies.getFirst();
+        Optional<Use> follower = uses.stream()
+                .filter(use -> use.client().followsItsData() && use.client().mayRunOn(newest.node())).findFirst();
+        if (follower.isPresent()) {
+            // The other copies get no record, so that 'mure volume rm' never deletes data that no task has used.
+            records.add(Mutation.newBuilder()
+                    .setPutObject(VolumeRecords.found(follower.get().mount(), newest.node().getId())).build());
+            warnings.add(describeAdoption(volume, copies));
+        }
+        warnOfConstraints(uses, newest.node());
+        return follower.isPresent();
+    }
+
+    private static String describeAdoption(String volume, List<Copy> newestFirst) {
+        List<String> copies =
+                newestFirst.stream().map(copy -> copy.node().getName() + " (" + copy.describe() + ")").toList();
+        Node node = newestFirst.getFirst().node();
+        String text = "volume " + volume + " exists on " + copies.getFirst() + ", so its services start there";
+        Optional<NodeUnavailability> unavailable = NodeUnavailability.of(node);
+        if (unavailable.isPresent()) {
+            text += "; they wait, because " + unavailable.get().of(node.getName());
+        }
+        if (copies.size() > 1) {
+            text += "; it also exists on " + list(copies.subList(1, copies.size()))
+                    + ": to use that data instead, " + switchAdvice("the services", "its node");
+        }
+        return text;
+    }
+
+    private void checkWriters(Copy copy, List<Use> uses) throws RejectedException {
+        for (ForeignWriter writer : copy.content().getWritersList()) {
+            String fact = "volume " + copy.content().getVolume() + " is in use by container " + writer.getName()
+                    + " on " + copy.node().getName();
+            for (Use use : uses) {
+                if (use.client().mayRunOn(copy.node()) && isSameProgram(writer, use.client())) {
+                    String command = writer.getComposeProject().isEmpty()
+                            ? "docker stop " + writer.getName()
+                            : "docker compose -p " + ShellQuoting.quote(writer.getComposeProject()) + " down";
+                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fact + ", and service "
+                            + use.client().name() + " would run a second time on the same data: run '" + command
+                            + "' on " + copy.node().getName() + " first");
+                }
+            }
+            warnings.add(fact + ", which can write to it: stop that container unless it is meant to share the data");
+        }
+    }
+
+    private static boolean isSameProgram(ForeignWriter writer, VolumeClient client) {
+        String prefix = StackLabel.stackOf(client.service().getLabelsList()).map(stack -> stack + '_').orElse("");
+        return client.name().equals(prefix + writer.getComposeService())
+                || client.name().equals(writer.getComposeProject() + '_' + writer.getComposeService())
+                || ImageName.parse(writer.getImage())
+                        .hasSameRepository(ImageName.parse(client.task().getContainer().getImage()));
+    }
+
+    private void warnOfConstraints(List<Use> uses, Node holder) {
+        for (Use use : uses) {
+            if (!use.client().mayRunOn(holder)) {
+                warnings.add("volume " + use.mount().getSource() + " has data on " + holder.getName()
+                        + ", but the constraints of " + use.client().name() + " exclude that node, so it does not get"
+                        + " that data: to use it, " + switchAdvice("the service", holder.getName()));
+            }
+        }
+    }
+
+    private void warnOfMissingData(String volume, List<Use> uses) {
+        List<String> outdated = survey.copiesOf(volume).stream().filter(copy -> copy.content().getOutdated())
+                .map(copy -> copy.node().getName()).toList();
+        if (!outdated.isEmpty()) {
+            warnings.add("volume " + volume + " starts empty: its copy on " + list(outdated)
+                    + " is outdated, because the data was moved or restored to another node");
+        } else if (survey.copiesOf(volume).isEmpty() && uses.stream().anyMatch(VolumeAdoption::isExternal)) {
+            warnings.add("external volume " + volume + " was found on no node, so it starts empty: if it should have"
+                    + " data, compare its name with 'docker volume ls' on the machine that has it");
+        }
+    }
+
+    /** Docker's client and ours both give the stack's label to every volume that is not external. */
+    private static boolean isExternal(Use use) {
+        return StackLabel.stackOf(use.client().service().getLabelsList()).isPresent()
+                && StackLabel.stackOf(use.mount().getVolumeOptions().getLabelsList()).isEmpty();
+    }
+
+    private void warnOfSilentNodes(Set<String> volumes) {
+        List<String> nodes =
+                survey.silentNodeIds().stream().map(id -> VolumeMoves.nodeName(state, id)).sorted().toList();
+        warnings.add("cannot look for volume " + list(List.copyOf(volumes)) + " on " + list(nodes)
+                + ", where the agent is older or does not respond: to use data that is there, "
+                + switchAdvice("the services", "that node"));
+    }
+
+    /** By the time that a user reads the warning, a task may have data of its own elsewhere. */
+    private static String switchAdvice(String services, String node) {
+        return "constrain " + services + " to " + node + " and follow 'mure explain'";
+    }
+
+    private static String list(List<String> items) {
+        int shown = Math.min(items.size(), MAX_LISTED);
+        return String.join(", ", items.subList(0, shown))
+                + (shown < items.size() ? " and " + (items.size() - shown) + " more" : "");
+    }
+}

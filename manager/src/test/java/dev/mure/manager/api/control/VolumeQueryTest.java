@@ -1,0 +1,110 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.features.Feature;
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.v1.AgentResponse;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PlanStackRequest;
+import dev.mure.v1.PlanUpdateRequest;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.VolumeCopy;
+import dev.mure.v1.VolumesFound;
+import io.grpc.Status;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that every request that can give a service a volume queries the nodes first. */
+class VolumeQueryTest extends SampleServicesFixture {
+
+    private static final String FOUND =
+            "volume data exists on holder (size and last change unknown), so its services start there";
+
+    private final AtomicInteger queries = new AtomicInteger();
+
+    private void addAgent(String name, String runtime, int level) {
+        addNode(name, name);
+        manager.state.apply(Mutation.newBuilder()
+                .setOpenSession(OpenSession.newBuilder().setNodeId(name).setSessionId("s-" + name).setManagerId("m1")
+                        .setDescription(NodeDescription.newBuilder().setRuntime(runtime).setFeatureLevel(level)))
+                .build());
+    }
+
+    /** The agent is reconnecting during the first query, as after the death of a leader. */
+    @BeforeEach
+    void addHolder() {
+        addAgent("holder", "docker", FeatureLevel.CURRENT);
+        manager.agents = (_, query, _) -> {
+            if (!query.hasFindVolumes() || queries.incrementAndGet() == 1) {
+                throw Status.UNAVAILABLE.asException();
+            }
+            return AgentResponse.newBuilder()
+                    .setVolumesFound(VolumesFound.newBuilder().addCopies(VolumeCopy.newBuilder().setVolume("data")))
+                    .build();
+        };
+    }
+
+    private static ServiceSpec database(String... volumes) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName("blog_db");
+        ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder().setImage("db:1");
+        for (String volume : volumes) {
+            container.addMountsBuilder().setSource(volume).setTarget("/data");
+        }
+        return spec.build();
+    }
+
+    private List<NamedObject> recorded() {
+        return VolumeRecords.onNode(manager.state.current(), "holder");
+    }
+
+    @Test
+    void aCreationNamesTheNodesThatCannotBeQueried() {
+        addAgent("older", "docker", Feature.VOLUME_QUERY.level() - 1);
+        addAgent("plain", "process", FeatureLevel.FIRST);
+
+        assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(database("data")).build())
+                .getWarningsList()).contains(FOUND)
+                .anyMatch(line -> line.startsWith("cannot look for volume data on older, where"));
+        assertThat(recorded()).hasSize(1);
+    }
+
+    @Test
+    void anUpdateAndItsPlanFindAnAddedVolume() {
+        long version =
+                control.createService(CreateServiceRequest.newBuilder().setSpec(database()).build()).getSpecVersion();
+        assertThat(queries).hasValue(0);
+        UpdateServiceRequest update = UpdateServiceRequest.newBuilder().setService("blog_db").setSpecVersion(version)
+                .setSpec(database("data")).build();
+
+        assertThat(control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()).getWarningsList())
+                .contains(FOUND);
+        assertThat(recorded()).isEmpty();
+        assertThat(control.updateService(update).getWarningsList()).contains(FOUND);
+        assertThat(recorded()).hasSize(1);
+    }
+
+    @Test
+    void aDeploymentAndItsPlanFindAVolume() {
+        DeployStackRequest deployment = DeployStackRequest.newBuilder().setStack(StackSpec.newBuilder().setName("blog")
+                .addServices(StackService.newBuilder().setSpec(database("data")))).build();
+
+        assertThat(control.planStack(PlanStackRequest.newBuilder().setDeployment(deployment).build()).getWarningsList())
+                .contains(FOUND);
+        assertThat(recorded()).isEmpty();
+        assertThat(control.deployStack(deployment).getWarningsList()).contains(FOUND);
+        assertThat(recorded()).hasSize(1);
+    }
+}

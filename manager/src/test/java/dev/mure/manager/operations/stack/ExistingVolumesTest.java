@@ -1,0 +1,380 @@
+package dev.mure.manager.operations.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.service.VolumeAdoption;
+import dev.mure.manager.planning.explain.DataCauses;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.storage.BackupPreconditions;
+import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.ForeignWriter;
+import dev.mure.v1.GenericResource;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Node;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.VolumeCopy;
+import dev.mure.v1.VolumeMeasured;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests deployments onto nodes that have volumes already, and of services that share new ones. */
+class ExistingVolumesTest {
+
+    private static final String ADOPTED =
+            "volume data exists on n2 (1MiB, changed 1970-01-01T00:00:02Z), so its services start there";
+
+    private final StackScenario shop = new StackScenario();
+    private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
+    private Set<String> silent = Set.of();
+
+    private static VolumeCopy.Builder copy(String volume, long changedSeconds) {
+        return VolumeCopy.newBuilder().setVolume(volume).setMeasured(VolumeMeasured.newBuilder().setSizeBytes(1 << 20)
+                .setChangedAt(Timestamp.newBuilder().setSeconds(changedSeconds)));
+    }
+
+    private void has(String node, VolumeCopy.Builder copy) {
+        copies.add(new VolumeSurvey.Copy(shop.state().node(node).orElseThrow(), copy.build()));
+    }
+
+    /** Returns the settings of a service with one replica and volumes that its stack declares. */
+    private static UnaryOperator<ServiceSpec.Builder> mounting(String... volumes) {
+        return spec -> {
+            for (String volume : volumes) {
+                spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource(volume)
+                        .setTarget("/" + List.of(volumes).indexOf(volume)).getVolumeOptionsBuilder()
+                        .addAllLabels(StackLabel.withStack(List.of(), "shop"));
+            }
+            return StackScenario.replicas(1).apply(spec).addAllLabels(StackLabel.withStack(List.of(), "shop"));
+        };
+    }
+
+    private static UnaryOperator<ServiceSpec.Builder> mounting(String volume, Consumer<ServiceSpec.Builder> change) {
+        return spec -> {
+            change.accept(mounting(volume).apply(spec));
+            return spec;
+        };
+    }
+
+    private static Consumer<ServiceSpec.Builder> on(String node) {
+        return spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==" + node);
+    }
+
+    private List<String> deploy() throws RejectedException {
+        StackSpec stack = shop.stackSpec();
+        List<ServiceSpec> specs = stack.getServicesList().stream().map(StackService::getSpec).toList();
+        DeployStackResponse response = shop.decide(VolumeAdoption.extend(
+                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId, ""),
+                specs, new VolumeSurvey(VolumeAdoption.unknownVolumes(shop.state(), specs), copies, silent)));
+        shop.advance(25);
+        return response.getWarningsList();
+    }
+
+    /** Returns the nodes of the running tasks, as {@code app.1=n1 db.1=n2}. */
+    private String placement() {
+        return shop.state().tasks().stream().filter(TaskStates::isRunning)
+                .map(task -> MoveUsers.slotName(shop.state(), task).replace("shop_", "") + '=' + task.getNodeId())
+                .sorted().collect(Collectors.joining(" "));
+    }
+
+    private List<Explanation> explain() {
+        return new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY,
+                new VolumeSurvey(DataCauses.volumesToSurvey(shop.state()), copies, silent)).all();
+    }
+
+    private void constrain(String service, String node) throws RejectedException {
+        shop.updateManually(service, spec -> {
+            spec.getTaskBuilder().clearPlacement();
+            on(node).accept(spec);
+            return spec;
+        });
+    }
+
+    @Test
+    void theFirstTaskGoesToTheNodeWithContent() throws RejectedException {
+        has("n1", VolumeCopy.newBuilder().setVolume("data").setEmpty(true));
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1", mounting("data"));
+
+        assertThat(deploy()).containsExactly(ADOPTED);
+
+        assertThat(placement()).isEqualTo("db.1=n2");
+        assertThat(explain()).isEmpty();
+        assertThat(deploy()).isEmpty();
+    }
+
+    @Test
+    void theCopyThatChangedLastWinsAndNoOtherIsRecorded() throws RejectedException {
+        has("n1", copy("data", 1));
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1", mounting("data"));
+
+        assertThat(deploy()).singleElement().asString()
+                .startsWith(ADOPTED + "; it also exists on n1 (1MiB, changed 1970-01-01T00:00:01Z)");
+
+        assertThat(placement()).isEqualTo("db.1=n2");
+        assertThat(VolumeRecords.onNode(shop.state(), "n1")).isEmpty();
+    }
+
+    @Test
+    void eachSlotFindsItsOwnVolume() throws RejectedException {
+        has("n2", copy("data-1", 1));
+        has("n2", copy("data-2", 1));
+        shop.service("db", "db:1", mounting("data-{{.Task.Slot}}", spec -> spec.getReplicatedBuilder().setReplicas(3)));
+
+        assertThat(deploy()).hasSize(2);
+
+        assertThat(placement()).isEqualTo("db.1=n2 db.2=n2 db.3=n1");
+    }
+
+    @Test
+    void aTaskWaitsForADrainedNode() throws RejectedException {
+        shop.cluster.availability("n2", Node.Availability.DRAIN);
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1", mounting("data"));
+
+        assertThat(deploy()).containsExactly(ADOPTED + "; they wait, because n2 is drained");
+        assertThat(placement()).isEmpty();
+        assertThat(explain().getFirst().getCommand()).isEqualTo("mure node update --availability active n2");
+
+        shop.cluster.availability("n2", Node.Availability.ACTIVE).settle();
+        assertThat(placement()).isEqualTo("db.1=n2");
+    }
+
+    @Test
+    void theConstraintsOfOneServiceKeepNoOtherFromTheData() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("cron", "cron:1", mounting("data", on("n1"))).service("db", "db:1", mounting("data"), "cron")
+                .service("load", "load:1", mounting("other", on("n2")));
+
+        assertThat(deploy()).hasSize(2).contains(ADOPTED)
+                .anyMatch(line -> line.contains("has data on n2, but the constraints of shop_cron exclude that node"));
+
+        assertThat(placement()).isEqualTo("cron.1=n1 db.1=n2 load.1=n2");
+    }
+
+    @Test
+    void aGlobalServiceThatStartsFirstDoesNotHideTheData() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("agent", "agent:1", mounting("data", spec -> spec.setGlobal(GlobalMode.getDefaultInstance())))
+                .service("db", "db:1", mounting("data"), "agent");
+
+        assertThat(deploy()).containsExactly(ADOPTED);
+
+        assertThat(placement()).endsWith("db.1=n2");
+        assertThat(explain()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "constraint, the constraints of shop_db exclude that node",
+        "silent, cannot look for volume data on n2",
+        "external, external volume data was found on no node",
+        "outdated, its copy on n2 is outdated"})
+    void aStartWithoutTheDataGetsAWarning(String reason, String warning) throws RejectedException {
+        shop.service("db", "db:1", mounting("data", spec -> {
+            switch (reason) {
+                case "constraint" -> {
+                    has("n2", copy("data", 2));
+                    on("n1").accept(spec);
+                }
+                case "silent" -> silent = Set.of("n2");
+                case "external" -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).clearVolumeOptions();
+                default -> has("n2", copy("data", 2).setOutdated(true));
+            }
+        }));
+
+        assertThat(deploy()).singleElement().asString().contains(warning);
+
+        assertThat(placement()).isEqualTo("db.1=n1");
+        assertThat(VolumeRecords.onNode(shop.state(), "n2")).isEmpty();
+    }
+
+    @Test
+    void volumeElsewhereIgnoresTheData() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1",
+                mounting("data", spec -> spec.getTaskBuilder().getPlacementBuilder().setVolumesElsewhere(true)));
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).isEqualTo("db.1=n1");
+    }
+
+    @Test
+    void aReleasedCopyIsNotAdoptedAgain() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1", mounting("data"));
+        deploy();
+        shop.remove();
+        shop.advance(5).decide(new ReleaseVolume("data"));
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).isEqualTo("db.1=n1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "other:1, old, db, docker compose -p old down",
+        "docker.io/library/db:0, '', '', docker stop c1"})
+    void theSameProgramOnTheVolumeStopsTheRequest(String image, String project, String service, String command) {
+        has("n2", copy("data", 2).addWriters(ForeignWriter.newBuilder().setName("c1").setImage(image)
+                .setComposeProject(project).setComposeService(service)));
+        shop.service("db", "db:1", mounting("data"));
+
+        assertThatThrownBy(this::deploy).isInstanceOf(RejectedException.class)
+                .hasMessageContaining("in use by container c1 on n2").hasMessageContaining(command);
+    }
+
+    @Test
+    void anotherWriterGetsAWarningAndARecordedVolumeNone() throws RejectedException {
+        has("n2", copy("data", 2).addWriters(ForeignWriter.newBuilder().setName("c1").setImage("backup:1")));
+        shop.service("db", "db:1", mounting("data"));
+        assertThat(deploy()).anyMatch(line -> line.contains("in use by container c1 on n2"));
+
+        shop.service("backup", "backup:1", mounting("data"));
+        assertThat(deploy()).isEmpty();
+    }
+
+    @Test
+    void servicesThatShareANewVolumeStartTogether() throws RejectedException {
+        shop.service("app", "app:1", mounting("files")).service("cron", "cron:1", mounting("files"));
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).isEqualTo("app.1=n1 cron.1=n1");
+    }
+
+    @Test
+    void servicesThatAreCreatedOneByOneFollowATaskThatHasNotStarted() throws RejectedException {
+        shop.createStandalone("app", "app:1", mounting("files")).createStandalone("cron", "cron:1", mounting("files"))
+                .advance(1);
+
+        assertThat(placement()).isEqualTo("app.1=n1 cron.1=n1");
+    }
+
+    @Test
+    void aLaterServiceWithTwoVolumesBringsTheirUsersToItsNode() throws RejectedException {
+        shop.service("app", "app:1", mounting("files")).service("db", "db:1", mounting("data"))
+                .service("backup", "backup:1", spec -> {
+                    on("n2").accept(spec);
+                    return mounting("files", "data").apply(spec);
+                }, "app", "db");
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).isEqualTo("app.1=n2 backup.1=n2 db.1=n2");
+    }
+
+    @Test
+    void theNodeHasRoomForAllTogether() throws RejectedException {
+        GenericResource.Builder disks = GenericResource.newBuilder();
+        disks.getDiscreteResourceSpecBuilder().setKind("disk").setValue(2);
+        shop.cluster.declareResources("n1", disks.build()).declareResources("n2", disks.build());
+        disks.getDiscreteResourceSpecBuilder().setValue(1);
+        Consumer<ServiceSpec.Builder> half =
+                spec -> spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder().addGenericResources(disks);
+        shop.createStandalone("large", "large:1", mounting("large", half.andThen(on("n1"))))
+                .createStandalone("small", "small:1", mounting("small", on("n2")))
+                .service("app", "app:1", mounting("files", half)).service("cron", "cron:1", mounting("files", half));
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).startsWith("app.1=n2 cron.1=n2");
+    }
+
+    @Test
+    void furtherReplicasSpreadAndALaterServiceJoinsTheFirst() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("app", "app:1", mounting("data", spec -> spec.getReplicatedBuilder().setReplicas(2)))
+                .service("cron", "cron:1", mounting("data"), "app");
+
+        deploy();
+
+        assertThat(placement()).isEqualTo("app.1=n2 app.2=n1 cron.1=n2");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aSplitVolumeIsAnnouncedExplainedAndUnited() throws RejectedException {
+        shop.service("app", "app:1", mounting("files", on("n1"))).service("cron", "cron:1",
+                mounting("files", on("n2")));
+        assertThat(deploy()).singleElement().asString().startsWith("no node fits all of shop_app, shop_cron");
+        has("n1", copy("files", 1));
+        has("n2", VolumeCopy.newBuilder().setVolume("files").setEmpty(true));
+
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("volume-split");
+        assertThat(explain().getFirst().getDetailsList()).containsExactly(
+                "on n1: files (1MiB, changed 1970-01-01T00:00:01Z), used by shop_app",
+                "  to keep it: mure service update -d --constraint-rm node.id==n2 --constraint-add node.hostname==n1"
+                        + " shop_cron && mure volume release files",
+                "on n2: files (empty), used by shop_cron",
+                "  to keep it: mure service update -d --constraint-rm node.id==n1 --constraint-add node.hostname==n2"
+                        + " shop_app && mure volume release files");
+        assertThat(BackupPreconditions.ofData(shop.state(), "files").orElseThrow()).contains("how to unite them");
+
+        constrain("cron", "n1");
+        shop.decide(new ReleaseVolume("files"));
+        shop.advance(15);
+        assertThat(placement()).isEqualTo("app.1=n1 cron.1=n1");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aServiceWithFurtherDataStaysAndTheKeptCopyMovesToIt() throws RejectedException {
+        shop.cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
+        shop.service("app", "app:1", mounting("files", on("n1"))).service("db", "db:1", spec -> {
+            on("n2").accept(spec);
+            return mounting("files", "data").apply(spec);
+        });
+        deploy();
+
+        assertThat(explain().getFirst().getDetails(1)).isEqualTo("  to keep it: mure service update -d --constraint-rm"
+                + " node.id==n1 shop_app && mure service scale shop_db=0"
+                + " && mure volume move --from n1 files n2; mure service scale shop_db=1");
+    }
+
+    @Test
+    void adviceNeverMovesEmptyDataOverTheRealData() throws RejectedException {
+        shop.cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
+        shop.service("db", "db:1", mounting("data"));
+        deploy();
+        constrain("db", "n2");
+        assertThat(explain().getFirst().getCommand()).isEqualTo("mure volume move data n2");
+        silent = Set.of("n2");
+        assertThat(explain().getFirst().getCommand()).isEqualTo("mure volume move data n2 --plan");
+
+        silent = Set.of();
+        has("n1", copy("data", 9));
+        has("n2", copy("data", 2));
+        Explanation choice = explain().getFirst();
+        assertThat(choice.getCommand()).isEmpty();
+        assertThat(choice.getSummary()).doesNotContain("volume move");
+        assertThat(choice.getDetailsList()).containsExactly(
+                "on n1: data (1MiB, changed 1970-01-01T00:00:09Z), which shop_db has now",
+                "  to keep it: mure volume move data n2",
+                "on n2: data (1MiB, changed 1970-01-01T00:00:02Z)",
+                "  to keep it: mure volume release data");
+
+        shop.decide(new ReleaseVolume("data"));
+        shop.advance(15);
+        assertThat(placement()).isEqualTo("db.1=n2");
+    }
+}

@@ -6,6 +6,7 @@ import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PortConfig.Protocol;
+import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -21,6 +22,12 @@ public final class HealthChecks {
     /** True if the spec has a probe or its own command. Engines treat an unknown kind of command like {@code NONE}. */
     public static boolean isDefined(HealthConfig health) {
         return health.hasProbe() || (health.getTestCount() > 1 && COMMAND_KINDS.contains(health.getTest(0)));
+    }
+
+    /** True if the revision's spec defines a health check, or is known to inherit one from its image. */
+    public static boolean isDefined(Revision revision) {
+        HealthConfig health = revision.getTask().getContainer().getHealth();
+        return isDefined(health) || (revision.getImageDetails().getHealthCheck() && health.getTestCount() == 0);
     }
 
     /** Gives a probe without a port the target of the first domain or published TCP port, or else port 80. */

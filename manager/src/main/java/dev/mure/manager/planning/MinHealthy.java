@@ -2,9 +2,10 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.HealthChecks;
-import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
+import java.util.Optional;
 
 /** Computes how long a new task must run before it counts as healthy and the old task may be stopped in its favor. */
 public final class MinHealthy {
@@ -20,7 +21,7 @@ public final class MinHealthy {
      */
     public static long millis(ClusterState state, UpdateConfig policy, Task task) {
         long configured = StateTime.millis(policy.getMinHealthy());
-        return configured == 0 && !hasHealthCheck(state, task) && runsAlongsideAnother(state, task)
+        return configured == 0 && !hasHealthCheck(state, task) && taskAlongside(state, task).isPresent()
                 ? monitorMillis(policy)
                 : configured;
     }
@@ -34,23 +35,28 @@ public final class MinHealthy {
         };
     }
 
+    /** Returns the value of {@link #millis} that estimates assume for the slots of a rollout. */
+    public static long expectedMillis(ClusterState state, Rollout rollout) {
+        boolean hasHealthCheck = state.revision(rollout.getServiceId(), rollout.getToRevision())
+                .filter(HealthChecks::isDefined).isPresent();
+        return hasHealthCheck ? StateTime.millis(rollout.getPolicy().getMinHealthy()) : maxMillis(rollout.getPolicy());
+    }
+
     public static long monitorMillis(UpdateConfig policy) {
         long millis = StateTime.millis(policy.getMonitor());
         return millis > 0 ? millis : DEFAULT_MONITOR_MILLIS;
     }
 
-    private static boolean runsAlongsideAnother(ClusterState state, Task task) {
+    /** Returns another task that serves in the same slot. */
+    static Optional<Task> taskAlongside(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .anyMatch(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.mayBeRunning(state, other)
-                        && EffectiveTaskState.isRunning(state, other));
+                .filter(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.mayBeRunning(state, other)
+                        && EffectiveTaskState.isRunning(state, other))
+                .findFirst();
     }
 
-    /** True if the service's spec defines a health check. A health check defined by the image is not visible here. */
     private static boolean hasHealthCheck(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .map(Revision::getTask)
-                .filter(spec -> HealthChecks.isDefined(spec.getContainer().getHealth()))
-                .isPresent();
+        return state.revision(task.getServiceId(), task.getRevision()).filter(HealthChecks::isDefined).isPresent();
     }
 }

@@ -423,6 +423,11 @@ public final class Scenario {
         return !reports.isEmpty();
     }
 
+    /** Like {@link #stepAgents}, but lets the first batch's wait pass if the agents are idle. */
+    public boolean stepThroughUpdate() {
+        return stepAgents() || advance(5_000).stepAgents();
+    }
+
     /** Steps the agents until nothing changes any more, without advancing time. */
     public Scenario settle() {
         for (int i = 0; stepAgents(); i++) {

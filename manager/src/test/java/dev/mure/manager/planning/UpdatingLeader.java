@@ -109,6 +109,16 @@ final class UpdatingLeader {
         service.getUpdateBuilder().setMonitor(Durations.fromSeconds(5)).getParallelismBuilder().setCount(LANES);
         step(List.of(Mutation.newBuilder().setPutRevision(revision).build(),
                 Mutation.newBuilder().setPutService(service).build()));
+        runAgents();
+        if (state.rollout(service.getId()).isPresent()) {
+            nowMillis += 5_000; // The first batch's wait.
+            plan(Changes.due(List.of(TimerKey.service(service.getId()))));
+            runAgents();
+        }
+        return state;
+    }
+
+    private void runAgents() {
         while (!tasksToReport.isEmpty()) {
             List<Mutation> reports = new ArrayList<>();
             while (!tasksToReport.isEmpty() && reports.size() < REPORTS_PER_STEP) {
@@ -116,7 +126,6 @@ final class UpdatingLeader {
             }
             step(reports);
         }
-        return state;
     }
 
     private void step(List<Mutation> mutations) {
@@ -127,6 +136,11 @@ final class UpdatingLeader {
             ApplyResult applied = apply(List.of(mutation));
             changes = changes.plus(Changes.between(before, applied.delta(), state));
         }
+        plan(changes);
+    }
+
+    private void plan(Changes initial) {
+        Changes changes = initial;
         while (!changes.isEmpty()) {
             Plan plan = round.run(state, changes, nowMillis);
             ApplyResult _ = apply(plan.mutations());

@@ -58,7 +58,7 @@ class FailoverTest {
                         .updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2)))
                         .settle()
                         .update("v2")
-                        .settleFor(10_000)),
+                        .settleFor(15_000)),
                 new Workload("a failure that pauses, and a resume", web -> web.create("v1", 3)
                         .settle()
                         .update("crash")
@@ -83,7 +83,7 @@ class FailoverTest {
                         .settleFor(8_000)),
                 new Workload("a rollback by hand, of a finished update and of one under way", web -> stable(web, 3)
                         .update("v2")
-                        .settleFor(7_000)
+                        .settleFor(12_000)
                         .rollback()
                         .settleFor(7_000)
                         .update("v3")
@@ -100,7 +100,7 @@ class FailoverTest {
                         .settleFor(7_000)),
                 new Workload("pause, steps and promotion by hand", web -> {
                     stable(web, 4).updatePolicy(update -> update.setCanary(count(1))).update("v2").runAgentSteps(2);
-                    web.control(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(1_000);
+                    web.control(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(6_000);
                     web.control(RolloutControl.step(web.state(), web.service(), 1, web.now())).settleFor(1_000);
                     web.control(RolloutControl.promote(web.state(), web.service(), web.now())).settleFor(8_000);
                     return web;
@@ -135,11 +135,11 @@ class FailoverTest {
                         .fail(1, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE)
                         .advance(1_000)
                         .fail(1, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE)
-                        .settleFor(12_000)),
+                        .settleFor(17_000)),
                 new Workload("a node that is emptied during an update", web -> stable(web, 4).update("v2")
                         .runAgentSteps(2)
                         .availability("n1", Node.Availability.DRAIN)
-                        .settleFor(10_000)),
+                        .settleFor(15_000)),
                 new Workload("a node that is emptied, start-first", web -> stable(web, 3)
                         .updatePolicy(update -> update.setOrder(Order.START_FIRST))
                         .availability("n1", Node.Availability.DRAIN)
@@ -149,7 +149,7 @@ class FailoverTest {
                         .update("v2")
                         .runAgentSteps(2)
                         .availability("n3", Node.Availability.DRAIN)
-                        .settleFor(8_000)
+                        .settleFor(13_000)
                         .availability("n3", Node.Availability.ACTIVE)
                         .settleFor(2_000)),
                 new Workload("scaling during an update", web -> stable(web, 3).update("v2")
@@ -157,7 +157,7 @@ class FailoverTest {
                         .scale(5)
                         .runAgentSteps(2)
                         .scale(2)
-                        .settleFor(8_000)));
+                        .settleFor(13_000)));
     }
 
     /** Creates the service and runs it until its first revision is stable. */

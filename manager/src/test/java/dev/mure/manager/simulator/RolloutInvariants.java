@@ -270,8 +270,11 @@ final class RolloutInvariants {
                 + Math.max(MinHealthy.maxMillis(policy),
                         policy.getSharesCount() > 0 ? MinHealthy.monitorMillis(policy) : 0);
         long limit = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
+        long firstBatchWait = RolloutStates.isRollback(rollout) || Durations.toMillis(policy.getMinHealthy()) > 0
+                ? 0
+                : Math.min(5_000, MinHealthy.monitorMillis(policy));
         assertThat(deadline - after.clockMillis()).as("time until the deadline")
-                .isLessThanOrEqualTo(limit + Durations.toMillis(policy.getDelay())
+                .isLessThanOrEqualTo(limit + Math.max(firstBatchWait, Durations.toMillis(policy.getDelay()))
                         + after.service(rollout.getServiceId()).map(RolloutInvariants::drainMillis).orElse(0L));
     }
 

@@ -48,6 +48,7 @@ public final class RolloutTimelines {
     private final int totalSlots;
     private final List<SlotView> startedSlots;
     private final List<SlotView> upcomingSlots;
+    private final long minHealthyMillis;
     /** The estimated time for which a slot occupies its lane. */
     private final OptionalLong slotDurationMillis;
     private final PriorityQueue<Lane> lanes =
@@ -73,9 +74,9 @@ public final class RolloutTimelines {
                 .filter(SlotView::isPending)
                 .sorted(Comparator.comparingInt(slot -> ranks.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
                 .toList();
-        long minHealthy = MinHealthy.maxMillis(policy);
-        this.slotDurationMillis = RolloutViews.startMillis(state, rollout, minHealthy).stream()
-                .map(start -> start + minHealthy)
+        this.minHealthyMillis = MinHealthy.expectedMillis(state, rollout);
+        this.slotDurationMillis = RolloutViews.startMillis(state, rollout, minHealthyMillis).stream()
+                .map(start -> start + minHealthyMillis)
                 .findFirst();
     }
 
@@ -127,21 +128,29 @@ public final class RolloutTimelines {
         long startMillis = startedMillis(view);
         if (!view.isInProgress()) {
             Phase phase = view.isDone() || view.retainsOldTask() ? Phase.GOOD : Phase.FAILED;
-            return assignLane(toCourseSlot(view, phase), startMillis,
-                    view.progress().orElseThrow().getSettledClockMillis());
+            long settled = view.progress().orElseThrow().getSettledClockMillis();
+            return assignLane(toCourseSlot(view, phase), startMillis, settled,
+                    view.laneFreeAt().orElseThrow() - settled);
         }
         CourseSlot.Builder slot = toCourseSlot(view, Phase.IN_WORK);
         Optional<Task> running = view.newTask().filter(TaskStates::isRunning);
         running.ifPresent(task -> slot.setRunningClockMillis(task.getStatus().getRunningClockMillis())
-                .setGoodClockMillis(view.healthyAt(task)));
-        long end = running.map(view::healthyAt).orElseGet(() -> view.isStuck() ? NEVER : estimateEnd(startMillis));
-        return assignLane(slot, startMillis, Math.max(nowMillis, end));
+                .setGoodClockMillis(view.settlesAt(task)));
+        long healthyAt = running.map(view::healthyAt)
+                .orElseGet(() -> view.isStuck() ? NEVER : Math.max(nowMillis, estimateEnd(startMillis)));
+        long end = Math.max(nowMillis, running.map(view::settlesAt).orElse(healthyAt));
+        long heldAfterHealthy = Math.max(delayMillis(), view.firstBatchWaitMillis() - minHealthyMillis);
+        return assignLane(slot, startMillis, end, Math.max(0, heldAfterHealthy - (end - healthyAt)));
     }
 
     private CourseSlot.Builder layOutUpcoming(SlotView view, long notBeforeMillis) {
         long begin = Math.max(notBeforeMillis, lanes.element().freeAtMillis);
         CourseSlot.Builder slot = toCourseSlot(view, Phase.AHEAD);
-        return estimateEnd(begin) == NEVER ? slot : assignLane(slot, begin, estimateEnd(begin));
+        return estimateEnd(begin) == NEVER ? slot : assignLane(slot, begin, estimateEnd(begin), delayMillis());
+    }
+
+    private long delayMillis() {
+        return StateTime.millis(policy.getDelay());
     }
 
     private long estimateEnd(long beginMillis) {
@@ -150,9 +159,9 @@ public final class RolloutTimelines {
                 : beginMillis + slotDurationMillis.getAsLong();
     }
 
-    private CourseSlot.Builder assignLane(CourseSlot.Builder slot, long beginMillis, long endMillis) {
+    private CourseSlot.Builder assignLane(CourseSlot.Builder slot, long beginMillis, long endMillis, long idleMillis) {
         int lane = lanes.remove().number;
-        long freeAtMillis = endMillis == NEVER ? NEVER : endMillis + StateTime.millis(policy.getDelay());
+        long freeAtMillis = endMillis == NEVER ? NEVER : endMillis + idleMillis;
         lanes.add(new Lane(lane, freeAtMillis));
         lastEndMillis = Math.max(lastEndMillis, endMillis);
         slot.setLane(lane).setBeginClockMillis(beginMillis);

@@ -20,6 +20,7 @@ import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -137,14 +138,11 @@ public final class RolloutViews {
             return Optional.empty();
         }
         long inProgress = slots.stream().filter(SlotView::isInProgress).count();
-        List<Long> delays = slots.stream().flatMap(slot -> slot.laneFreeAt().stream()).filter(at -> at > nowMillis)
-                .sorted()
+        List<WaitCondition> delays = slots.stream().flatMap(slot -> laneWait(slot).stream())
+                .sorted(Comparator.comparingLong(WaitCondition::untilMillis))
                 .toList();
         if (inProgress + delays.size() >= lanes(rollout, slots.size())) {
-            return delays.stream()
-                    .findFirst()
-                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis)
-                            .withSuffix(" until the next slot"));
+            return delays.stream().findFirst().map(delay -> delay.withSuffix(" until the next slot"));
         }
         List<Slot> allSlots = slots.stream().map(SlotView::slot).toList();
         return inProgress == 0 && service.hasMaxUnavailable()
@@ -152,6 +150,16 @@ public final class RolloutViews {
                         ? Optional.of(new WaitCondition(Gate.MAX_UNAVAILABLE,
                                 "max-unavailable: too many slots are out of service to begin another"))
                         : Optional.empty();
+    }
+
+    /** Returns the condition that still holds the lane of a settled slot. */
+    private Optional<WaitCondition> laneWait(SlotView slot) {
+        long freeAt = slot.laneFreeAt().orElse(0L);
+        if (freeAt <= nowMillis) {
+            return Optional.empty();
+        }
+        String reason = freeAt > slot.delayEndsAt().orElseThrow() ? WaitText.FIRST_BATCH : "delay";
+        return Optional.of(WaitCondition.until(Gate.DELAY, reason, freeAt, nowMillis));
     }
 
     private Optional<WaitCondition> monitoring(Service service, Rollout rollout, List<SlotView> slots) {
@@ -180,7 +188,7 @@ public final class RolloutViews {
 
     /**
      * Estimates the remaining time: batches of the remaining slots, each with its start time, min-healthy time and
-     * delay, followed by the final monitoring period.
+     * delay, the first batch's wait, and the final monitoring period.
      */
     private OptionalLong estimateMillis(Rollout rollout, List<SlotView> slots) {
         if (!RolloutStates.isInProgress(rollout) || needsApproval(rollout, slots.size())
@@ -193,7 +201,7 @@ public final class RolloutViews {
                     slots.stream().anyMatch(SlotView::retainsOldTask) ? millisOfWaits(rollout, slots) : 0)));
         }
         UpdateConfig policy = rollout.getPolicy();
-        long minHealthy = MinHealthy.maxMillis(policy);
+        long minHealthy = MinHealthy.expectedMillis(state, rollout);
         OptionalLong start = startMillis(state, rollout, minHealthy);
         if (start.isEmpty()) {
             return OptionalLong.empty();
@@ -201,8 +209,12 @@ public final class RolloutViews {
         long delay = StateTime.millis(policy.getDelay());
         long lanes = Math.min(remaining, lanes(rollout, slots.size()));
         long batches = (remaining + lanes - 1) / lanes;
+        long firstBatchWait = slots.stream().filter(slot -> slot.isInProgress() && (batches > 1 || slot.isStartFirst()))
+                .mapToLong(SlotView::firstBatchWaitMillis).max().orElse(0);
+        // The first batch proves itself during its other waits.
+        long waits = Math.max(millisOfWaits(rollout, slots), firstBatchWait - minHealthy - (batches > 1 ? delay : 0));
         // The monitoring period is at least as long as the last delay, so that delay is not added.
-        return OptionalLong.of(millisOfWaits(rollout, slots) + batches * (start.getAsLong() + minHealthy)
+        return OptionalLong.of(waits + batches * (start.getAsLong() + minHealthy)
                 + (batches - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
     }
 

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
@@ -23,22 +24,23 @@ import java.util.Optional;
  * @param newTask the newest task that is desired, matches the current spec and has not terminated
  */
 record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> newTask, boolean dirty,
-        Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
+        Optional<SlotProgress> progress, UpdateConfig policy, FirstBatch firstBatch, long nowMillis) {
 
     /** Returns the views of all slots of a service, sorted by number. */
     static List<SlotView> allOf(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         CurrentSpec target = new CurrentSpec(state, service);
+        FirstBatch firstBatch = new FirstBatch(rollout);
         Map<Integer, SlotProgress> progress = new HashMap<>();
         rollout.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot));
         return Slot.existingOf(state, service.getId())
                 .stream()
                 .map(slot -> of(state, service, target, slot, Optional.ofNullable(progress.get(slot.number())),
-                        rollout.getPolicy(), nowMillis))
+                        rollout.getPolicy(), firstBatch, nowMillis))
                 .toList();
     }
 
     private static SlotView of(ClusterState state, Service service, CurrentSpec target, Slot slot,
-            Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
+            Optional<SlotProgress> progress, UpdateConfig policy, FirstBatch firstBatch, long nowMillis) {
         List<Task> desired = slot.desiredTasks();
         Optional<Task> newTask = desired.stream()
                 .filter(task -> target.isUpToDate(task) && EffectiveTaskState.holdsSlot(state, task))
@@ -46,7 +48,7 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         boolean dirty = desired.isEmpty()
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : desired.stream().anyMatch(task -> !target.isUpToDate(task));
-        return new SlotView(state, service, slot, newTask, dirty, progress, policy, nowMillis);
+        return new SlotView(state, service, slot, newTask, dirty, progress, policy, firstBatch, nowMillis);
     }
 
     /**
@@ -68,6 +70,17 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         return Math.max(started, task.getStatus().getRunningClockMillis()) + MinHealthy.millis(state, policy, task);
     }
 
+    /** Returns the state time at which the slot settles, provided that its new task keeps running. */
+    long settlesAt(Task task) {
+        return Math.max(healthyAt(task),
+                progress.map(entry -> firstBatch.keepsOldTaskUntil(state, entry, task)).orElse(0L));
+    }
+
+    /** Returns how long the new task must run because it is in the first batch; 0 if it need not. */
+    long firstBatchWaitMillis() {
+        return progress.map(firstBatch::waitMillis).orElse(0L);
+    }
+
     /** True if the new task is healthy, and the old task keeps serving for a share stage. */
     boolean retainsOldTask() {
         return dirty && newTask.isPresent() && progress.filter(SlotProgress::getGood).isPresent();
@@ -82,6 +95,10 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         return progress.filter(SlotView::hasLane).isPresent();
     }
 
+    boolean isStartFirst() {
+        return progress.filter(entry -> entry.getOrder() == UpdateConfig.Order.START_FIRST).isPresent();
+    }
+
     static boolean hasLane(SlotProgress entry) {
         return hasStarted(entry) && entry.getSettledClockMillis() == 0;
     }
@@ -91,8 +108,13 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         return dirty && progress.filter(SlotView::hasStarted).isEmpty();
     }
 
-    /** Returns the state time at which the lane of a settled slot becomes free. */
+    /** Returns the state time at which the lane of a settled slot becomes free for a running slot. */
     Optional<Long> laneFreeAt() {
+        return delayEndsAt().map(at -> Math.max(at, firstBatch.holdsLaneUntil(progress.orElseThrow(), newTask)));
+    }
+
+    /** Returns the state time at which the delay after a settled slot ends. */
+    Optional<Long> delayEndsAt() {
         return progress.filter(entry -> hasStarted(entry) && entry.getSettledClockMillis() > 0)
                 .map(entry -> entry.getSettledClockMillis() + StateTime.millis(policy.getDelay()));
     }

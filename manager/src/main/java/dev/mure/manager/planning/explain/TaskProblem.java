@@ -176,11 +176,7 @@ public final class TaskProblem {
 
     /** True if the task's spec or image defines a health check, which must pass before the task counts as running. */
     boolean hasHealthCheck(Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> HealthChecks.isDefined(revision.getTask().getContainer().getHealth())
-                        || (revision.getImageDetails().getHealthCheck()
-                                && revision.getTask().getContainer().getHealth().getTestCount() == 0))
-                .isPresent();
+        return state.revision(task.getServiceId(), task.getRevision()).filter(HealthChecks::isDefined).isPresent();
     }
 
     static String describeCrashLoop(int restarts) {

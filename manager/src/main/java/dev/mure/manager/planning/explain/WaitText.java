@@ -19,6 +19,8 @@ import java.util.Optional;
 /** Describes the condition that a slot waits for in a rollout. */
 final class WaitText {
 
+    static final String FIRST_BATCH = "monitoring the first batch";
+
     private static final long DEADLINE_WARNING_MILLIS = 60_000;
     /** Minimum number of consecutive restarts that is reported as a crash loop. */
     private static final int CRASH_LOOP_RESTARTS = 2;
@@ -79,6 +81,10 @@ final class WaitText {
             return taskProblems.hasHealthCheck(task)
                     ? new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + onNode)
                     : new WaitCondition(Gate.START, "is starting" + onNode);
+        }
+        if (slot.settlesAt(task) > Math.max(nowMillis, slot.healthyAt(task))) {
+            return WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", " + FIRST_BATCH, slot.settlesAt(task),
+                    nowMillis);
         }
         return slot.healthyAt(task) > nowMillis
                 ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", min-healthy", slot.healthyAt(task),

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.QuietSlots;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
@@ -54,9 +55,11 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
         });
 
         BitSet examined = new BitSet();
-        long settledBy = nowMillis - policy.delayMillis();
+        long delayMillis = policy.delayMillis();
+        FirstBatch firstBatch = new FirstBatch(rollout);
         for (SlotProgress progress : rollout.getSlotsList()) {
             int slot = progress.getSlot();
+            long settledBy = nowMillis - Math.max(delayMillis, firstBatch.waitMillis(progress));
             if (finished.get(slot) ? !hasFreedItsLane(progress, settledBy) : queued.get(slot)) {
                 examined.set(slot);
             }

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ final class Lanes {
 
     private final ClusterState state;
     private final UpdatePolicy policy;
+    private final FirstBatch firstBatch;
     private final List<SlotTransition> transitions;
     private final RolloutDraft progress;
     private final long nowMillis;
@@ -21,17 +23,19 @@ final class Lanes {
      *
      * @param wakeAt receives the times at which the choice may change
      */
-    Lanes(ClusterState state, UpdatePolicy policy, List<SlotTransition> transitions, RolloutDraft progress,
+    Lanes(ClusterState state, UpdatePolicy policy, FirstBatch firstBatch, List<SlotTransition> transitions,
+            RolloutDraft progress,
             long nowMillis, LongConsumer wakeAt) {
         this.state = state;
         this.policy = policy;
+        this.firstBatch = firstBatch;
         this.transitions = transitions;
         this.progress = progress;
         this.nowMillis = nowMillis;
         this.wakeAt = wakeAt;
     }
 
-    /** Returns the slots that get the free lanes. */
+    /** Returns the slots that get the free lanes. Only running slots wait for the {@link FirstBatch}. */
     List<SlotTransition> slotsToStart() {
         int occupied = 0;
         long nextFreeAt = Long.MAX_VALUE;
@@ -45,10 +49,32 @@ final class Lanes {
         }
         long free = Math.min(policy.lanes() - occupied, slotsUntilNextStage());
         List<SlotTransition> due = dueSlots();
-        if (due.size() > free) {
+        int held = due.isEmpty() ? 0 : lanesHeldByFirstBatch();
+        List<SlotTransition> chosen = new ArrayList<>();
+        for (SlotTransition transition : firstByPriority(due, free)) {
+            if (!transition.isRunning() || occupied + held + chosen.size() < policy.lanes()) {
+                chosen.add(transition);
+            }
+        }
+        if (due.size() > chosen.size()) {
             wakeAt.accept(nextFreeAt);
         }
-        return firstByPriority(due, free);
+        return chosen;
+    }
+
+    /** Counts the lanes whose delay is over, but whose new task has yet to prove itself. */
+    private int lanesHeldByFirstBatch() {
+        int held = 0;
+        for (SlotTransition transition : transitions) {
+            long heldUntil = progress.find(transition.number())
+                    .filter(slot -> RolloutDraft.laneFreeAt(slot, policy) <= nowMillis)
+                    .map(slot -> firstBatch.holdsLaneUntil(slot, transition.successor())).orElse(0L);
+            if (nowMillis < heldUntil) {
+                held++;
+                wakeAt.accept(heldUntil);
+            }
+        }
+        return held;
     }
 
     /** Returns the slots whose tasks are prepared before they get a lane, so that they can begin with the swap. */

@@ -141,8 +141,12 @@ final class RolloutDraft {
      */
     void settle(SlotProgress.Builder slot, long atMillis, UpdatePolicy policy) {
         slot.setSettledClockMillis(Math.max(1, atMillis));
-        rollout.setWatchUntilClockMillis(
-                Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.finalMonitorMillis()));
+        monitorUntil(atMillis + policy.finalMonitorMillis());
+    }
+
+    /** Keeps the rollout from completing before the given time. */
+    void monitorUntil(long untilMillis) {
+        rollout.setWatchUntilClockMillis(Math.max(rollout.getWatchUntilClockMillis(), untilMillis));
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
@@ -29,6 +30,7 @@ final class RolloutRound {
     private final List<SlotTransition> transitions;
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
+    private final FirstBatch firstBatch;
     private final SlotSwaps swaps;
     private final Plan.Builder plan;
     private final long nowMillis;
@@ -41,6 +43,7 @@ final class RolloutRound {
         this.transitions = transitions;
         this.policy = UpdatePolicy.of(service, rollout.getPolicy(), active.total());
         this.progress = new RolloutDraft(rollout, active.finished());
+        this.firstBatch = new FirstBatch(rollout);
         this.swaps = new SlotSwaps(state, service, policy, progress, ids, nowMillis, plan);
         this.plan = plan;
         this.nowMillis = nowMillis;
@@ -59,7 +62,7 @@ final class RolloutRound {
     private Rollout run() {
         trackSlots();
         Optional<Task> failedTask =
-                new SlotOutcomes(state, service, policy, nowMillis).record(transitions, progress, plan);
+                new SlotOutcomes(state, service, policy, firstBatch, nowMillis).record(transitions, progress, plan);
         Optional<Rollout> rollback = actOnFailures(failedTask);
         if (rollback.isPresent()) {
             return rollback.get();
@@ -186,7 +189,7 @@ final class RolloutRound {
     }
 
     private void startNextSlots(ShareStages shares) {
-        Lanes lanes = new Lanes(state, policy, transitions, progress, nowMillis, this::wakeAt);
+        Lanes lanes = new Lanes(state, policy, firstBatch, transitions, progress, nowMillis, this::wakeAt);
         if (!shares.awaitsOldTask()) {
             for (SlotTransition transition : lanes.slotsToStart()) {
                 swaps.start(transition);

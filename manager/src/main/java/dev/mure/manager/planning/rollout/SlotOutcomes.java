@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
@@ -22,13 +23,15 @@ final class SlotOutcomes {
     private final ClusterState state;
     private final Service service;
     private final UpdatePolicy policy;
+    private final FirstBatch firstBatch;
     private final FailureRule failureRule;
     private final long nowMillis;
 
-    SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, long nowMillis) {
+    SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, FirstBatch firstBatch, long nowMillis) {
         this.state = state;
         this.service = service;
         this.policy = policy;
+        this.firstBatch = firstBatch;
         this.failureRule = new FailureRule(state);
         this.nowMillis = nowMillis;
     }
@@ -146,17 +149,24 @@ final class SlotOutcomes {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
     }
 
-    /** Settles the slot once its task has been running and healthy for the policy's min-healthy time. */
+    /**
+     * Settles the slot once its task has been running and healthy for the policy's min-healthy time. A slot of the first
+     * batch that keeps its old task settles later, but is backdated, so that the delay runs during that wait.
+     */
     private void settleWhenHealthy(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
         long healthyAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
                 + MinHealthy.millis(state, policy.config(), task);
-        if (nowMillis < healthyAt) {
-            plan.wakeAt(TimerKey.service(service.getId()), healthyAt);
+        long takesOverAt = Math.max(healthyAt, firstBatch.keepsOldTaskUntil(state, slot, task));
+        if (nowMillis < takesOverAt) {
+            plan.wakeAt(TimerKey.service(service.getId()), takesOverAt);
             return;
         }
         progress.settle(slot, healthyAt, policy);
         slot.setGood(true);
-        progress.recordProgress(healthyAt, policy);
+        progress.monitorUntil(takesOverAt + policy.monitorMillis());
+        // The progress deadline excludes the first batch's wait, as it does the delay.
+        long heldUntil = firstBatch.holdsLaneUntil(slot, Optional.of(task));
+        progress.recordProgress(Math.max(healthyAt, heldUntil - policy.delayMillis()), policy);
     }
 
     /** A slot that only waits for the disruption budget to stop its old task cannot become overdue. */

@@ -107,7 +107,7 @@ class EvictionPlannerTest {
         long maxUnavailable = 0;
         do {
             maxUnavailable = Math.max(maxUnavailable, 4 - web.countRunning("v1") - web.countRunning("v2"));
-        } while (web.stepAgents());
+        } while (web.stepThroughUpdate());
         assertThat(maxUnavailable).isEqualTo(1);
     }
 
@@ -154,7 +154,7 @@ class EvictionPlannerTest {
         assertThat(web.newest(1).getNodeId()).isEqualTo("n2");
         web.availability("n2", Node.Availability.DRAIN);
         assertThat(web.newest(1).getNodeId()).isEqualTo("n1");
-        web.settleFor(6_000);
+        web.settleFor(11_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.placement()).isEqualTo("1@n1 2@n1");
     }

@@ -61,7 +61,7 @@ class GlobalPlannerTest {
         Scenario web = running(3).update("v2");
         do {
             assertThat(3 - web.countRunning("v1") - web.countRunning("v2")).isLessThanOrEqualTo(1);
-        } while (web.stepAgents());
+        } while (web.stepThroughUpdate());
         web.settleFor(6_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");

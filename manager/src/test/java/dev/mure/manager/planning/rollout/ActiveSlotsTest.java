@@ -34,7 +34,7 @@ class ActiveSlotsTest {
             assertThat(active.total()).isEqualTo(REPLICAS);
             // In progress, prepared, the head of the queue, and its last slot.
             assertThat(active.slots()).hasSizeLessThanOrEqualTo(4 * LANES + 1);
-        } while (web.stepAgents());
+        } while (web.stepThroughUpdate());
         assertThat(web.countRunning("v2")).isEqualTo(REPLICAS);
     }
 

@@ -37,7 +37,7 @@ class RevisionPlannerTest {
 
     @Test
     void aRevisionWhoseRolloutCompletedIsStable() {
-        Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000).update("v2").settle();
+        Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000).update("v2").settleFor(5_000);
         assertThat(stableRevisions(web)).containsExactly(1L);
         web.advance(5_000);
         assertThat(stableRevisions(web)).containsExactly(1L, 2L);
@@ -57,7 +57,7 @@ class RevisionPlannerTest {
 
     @Test
     void theRevisionOfAPausedRolloutIsNotStable() {
-        Scenario web = Scenario.nodes(3).create("v1", 2).settleFor(5_000).update("v2").settle();
+        Scenario web = Scenario.nodes(3).create("v1", 2).settleFor(5_000).update("v2").settleFor(5_000);
         web.observe(2, TaskState.TASK_STATE_FAILED).settleFor(60_000);
         assertThat(web.update()).startsWith("paused: ");
         assertThat(web.countRunning("v2")).isEqualTo(2);

@@ -154,13 +154,13 @@ class RollbackTest {
         Scenario reference = stable(3);
         int steps = 0;
         reference.update("v2");
-        while (reference.stepAgents()) {
+        while (reference.stepThroughUpdate()) {
             steps++;
         }
         for (int step = 0; step <= steps; step++) {
             Scenario web = stable(3).update("v2");
             for (int i = 0; i < step; i++) {
-                web.stepAgents();
+                web.stepThroughUpdate();
             }
             web.rollback().settleFor(15_000);
             assertThat(web.update()).as("after step " + step).isEqualTo("rollback_completed: rollback completed");

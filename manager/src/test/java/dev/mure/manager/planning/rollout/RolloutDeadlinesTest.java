@@ -172,7 +172,7 @@ class RolloutDeadlinesTest {
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/rejected");
         web.advance(1);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/rejected, v2 ready/assigned");
-        web.settleFor(6_000);
+        web.settleFor(11_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
@@ -211,14 +211,14 @@ class RolloutDeadlinesTest {
 
     @Test
     void anInfrastructureFailureAfterTheSwapIsLeftToTheRestartPolicy() {
-        Scenario web = updating(2, "v2", update -> update).settle();
+        Scenario web = updating(2, "v2", update -> update).settleFor(5_000);
         Scenario other = updating(2, "v2", update -> update).observe(1, TaskState.TASK_STATE_READY);
         other.observe(other.oldest(1), TaskState.TASK_STATE_SHUTDOWN);
         other.fail(1, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
         assertThat(other.update()).isEqualTo("updating: update in progress");
         assertThat(other.rollout().getSlotsList()).as("the lane is kept").extracting(SlotProgress::getSlot)
                 .containsExactly(1);
-        other.settleFor(12_000);
+        other.settleFor(17_000);
         assertThat(other.update()).isEqualTo("completed: update completed");
         assertThat(web.countRunning("v2")).isEqualTo(2);
     }

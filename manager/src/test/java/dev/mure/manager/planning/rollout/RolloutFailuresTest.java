@@ -83,14 +83,14 @@ class RolloutFailuresTest {
 
     @Test
     void aFailureDuringTheMonitorPeriodPauses() {
-        Scenario web = running(2).update("v2").settle().advance(4_999);
+        Scenario web = running(2).update("v2").settleFor(5_000).advance(4_999);
         web.observe(2, FAILED);
         assertThat(web.update()).endsWith("of task " + web.rollout().getSlots(1).getFailedTaskId());
     }
 
     @Test
     void aFailureAfterCompletionDoesNotCount() {
-        Scenario web = running(2).update("v2").settle().advance(5_000).observe(2, FAILED);
+        Scenario web = running(2).update("v2").settleFor(5_000).advance(5_000).observe(2, FAILED);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
@@ -130,7 +130,7 @@ class RolloutFailuresTest {
     void anExitWithCodeZeroDoesNotCountUnderRestartConditionOnFailure() {
         Scenario web =
                 Scenario.nodes(1).create("v1", 2, restart -> restart.setCondition(RestartPolicy.Condition.ON_FAILURE));
-        web.settle().update("v2").settle().observe(1, COMPLETE).observe(2, COMPLETE).settleFor(5_000);
+        web.settle().update("v2").settleFor(5_000).observe(1, COMPLETE).observe(2, COMPLETE).settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 shutdown/complete");
     }
@@ -228,7 +228,7 @@ class RolloutFailuresTest {
 
     @Test
     void aResumedUpdateWithAllSlotsUpToDateRestartsTheMonitorPeriod() {
-        Scenario web = running(2).update("v2").settle().observe(2, FAILED).settleFor(6_000);
+        Scenario web = running(2).update("v2").settleFor(5_000).observe(2, FAILED).settleFor(6_000);
         assertThat(web.update()).startsWith("paused: ");
         web.resume();
         assertThat(web.update()).isEqualTo("updating: update in progress");

@@ -110,7 +110,7 @@ class RolloutOrderTest {
         web.observe(web.oldest(1), FAILED);
         assertThat(web.update()).isEqualTo("updating: update in progress");
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v2 running/ready");
-        web.settleFor(12_000);
+        web.settleFor(17_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 

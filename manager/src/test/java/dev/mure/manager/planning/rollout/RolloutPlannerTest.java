@@ -123,7 +123,7 @@ class RolloutPlannerTest {
         List<Long> unavailable = new ArrayList<>();
         do {
             unavailable.add(3 - web.countRunning("v1") - web.countRunning("v2"));
-        } while (web.stepAgents());
+        } while (web.stepThroughUpdate());
         assertThat(unavailable).allMatch(slots -> slots <= 1);
         assertThat(web.countRunning("v2")).isEqualTo(3);
     }
@@ -170,7 +170,7 @@ class RolloutPlannerTest {
         Scenario web = running(4).observe(3, FAILED).update("v2");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(3);
         assertThat(web.desiredTasks()).contains("3 v2 running/assigned");
-        web.settle();
+        web.settleFor(5_000);
         List<Integer> order = web.rollout()
                 .getSlotsList()
                 .stream()
@@ -222,7 +222,7 @@ class RolloutPlannerTest {
 
     @Test
     void completesWhenAllSlotsAreSettledAndTheMonitorPeriodHasElapsed() {
-        Scenario web = running(3).update("v2").settle();
+        Scenario web = running(3).update("v2").settleFor(5_000);
         assertThat(web.countRunning("v2")).isEqualTo(3);
         web.advance(4_999);
         assertThat(web.update()).isEqualTo("updating: update in progress");
@@ -251,7 +251,7 @@ class RolloutPlannerTest {
         assertThat(web.rollout().getToRevision()).isEqualTo(3);
         assertThat(web.rollout().getSlotsTotal()).isEqualTo(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
-        web.settleFor(5_000);
+        web.settleFor(10_000);
         assertThat(web.countRunning("v3")).isEqualTo(3);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
@@ -279,7 +279,7 @@ class RolloutPlannerTest {
 
     @Test
     void aPausedUpdateIsReplacedByAFixedImage() {
-        Scenario web = running(3).update("crash").settle().update("v3").settleFor(5_000);
+        Scenario web = running(3).update("crash").settle().update("v3").settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.countRunning("v3")).isEqualTo(3);
     }
@@ -303,7 +303,7 @@ class RolloutPlannerTest {
     void slotsAddedDuringAnUpdateRunTheNewRevisionImmediately() {
         Scenario web = running(2).update("v2").scale(4);
         assertThat(web.desiredTasks()).endsWith("3 v2 running/assigned, 4 v2 running/assigned");
-        web.settleFor(5_000);
+        web.settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 

@@ -79,7 +79,7 @@ class RolloutStagesTest {
 
     @Test
     void aCanaryOfAllSlotsDoesNotPause() {
-        Scenario web = updating(2, update -> update.setCanary(count(2))).settleFor(6_000);
+        Scenario web = updating(2, update -> update.setCanary(count(2))).settleFor(11_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
@@ -140,7 +140,7 @@ class RolloutStagesTest {
         Scenario web = updating(3, update -> update);
         web.control(RolloutControl.pause(web.state(), web.service(), web.now())).advance(24 * 3_600_000).settle();
         assertThat(web.update()).isEqualTo("paused: update paused by request");
-        web.resume().settleFor(6_000);
+        web.resume().settleFor(11_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
@@ -185,7 +185,7 @@ class RolloutStagesTest {
 
     @Test
     void aRunningRolloutsPolicyCanBeChangedWithoutAffectingTheService() {
-        Scenario web = updating(6, update -> update.setDelay(Durations.fromSeconds(600))).settle();
+        Scenario web = updating(6, update -> update.setDelay(Durations.fromSeconds(600))).settleFor(5_000);
         assertThat(web.countRunning("v2")).isEqualTo(1);
         web.control(RolloutControl.set(web.state(), web.service(), SetRollout.newBuilder()
                 .setDelay(Durations.ZERO)

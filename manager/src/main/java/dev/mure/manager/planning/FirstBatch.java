@@ -1,0 +1,62 @@
+package dev.mure.manager.planning;
+
+import dev.mure.manager.state.spec.PersistentData;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.SlotProgress;
+import dev.mure.v1.SlotProgressOrBuilder;
+import dev.mure.v1.Task;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * The slots that an update starts before any slot is healthy. Their new tasks must run for a short time before further
+ * running tasks are replaced, so that a release that crashes early costs one batch at most.
+ */
+public final class FirstBatch {
+
+    private static final long MAX_WAIT_MILLIS = 5_000;
+
+    private final long waitMillis;
+    private final Optional<SlotProgress> firstHealthy;
+
+    public FirstBatch(Rollout rollout) {
+        boolean waits = RolloutStates.isUnfinishedUpdate(rollout)
+                && StateTime.millis(rollout.getPolicy().getMinHealthy()) == 0;
+        waitMillis = waits ? Math.min(MinHealthy.monitorMillis(rollout.getPolicy()), MAX_WAIT_MILLIS) : 0;
+        firstHealthy = rollout.getSlotsList().stream().filter(SlotProgress::getGood)
+                .min(Comparator.comparingLong(SlotProgress::getSettledClockMillis));
+    }
+
+    /** Returns how long the slot's new task must run; 0 if the slot is not in the first batch, or nothing waits. */
+    public long waitMillis(SlotProgressOrBuilder slot) {
+        long started = slot.getStartedClockMillis();
+        boolean startedLater = firstHealthy.isPresent() && started > firstHealthy.get().getStartedClockMillis()
+                && started >= firstHealthy.get().getSettledClockMillis();
+        return started == 0 || startedLater ? 0 : waitMillis;
+    }
+
+    /** Returns the state time until which a healthy slot's lane is closed to running slots; 0 if it is not closed. */
+    public long holdsLaneUntil(SlotProgressOrBuilder slot, Optional<Task> newTask) {
+        if (!slot.getGood() || waitMillis(slot) == 0) {
+            return 0;
+        }
+        long runningSince = newTask.filter(TaskStates::isRunning)
+                .map(task -> task.getStatus().getRunningClockMillis()).orElse(Long.MAX_VALUE);
+        // A later restart or eviction does not begin the wait again.
+        return Math.min(runningSince, slot.getSettledClockMillis()) + waitMillis;
+    }
+
+    /** Returns the state time until which an old task stays alongside the running new task; 0 if none has to. */
+    public long keepsOldTaskUntil(ClusterState state, SlotProgressOrBuilder slot, Task newTask) {
+        if (waitMillis(slot) == 0) {
+            return 0;
+        }
+        Optional<Task> old = MinHealthy.taskAlongside(state, newTask);
+        if (old.isEmpty() || (PersistentData.isUsedBy(state, old.get()) && PersistentData.isUsedBy(state, newTask))) {
+            return 0;
+        }
+        return newTask.getStatus().getRunningClockMillis() + waitMillis;
+    }
+}

@@ -1,9 +1,11 @@
 package dev.mure.agent;
 
+import com.google.common.collect.Sets;
 import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
 import dev.mure.agent.images.ImageCleanup;
+import dev.mure.agent.images.ImagePrefetcher;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.network.HostCommandRunner;
@@ -69,6 +71,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -159,7 +162,9 @@ final class Agent {
                         disks);
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
-                        new DataDisks(engine::dataDirectories))) {
+                        new DataDisks(engine::dataDirectories));
+                ImagePrefetcher prefetcher = new ImagePrefetcher(runtime, pushedImages, tasks::usesImage,
+                        new DataDisks(() -> imageDirectories(engine)))) {
             JoinResult joinResult = enrolment.enrol(managers());
             boolean isNewNode = cluster.record().clusterId().isEmpty();
             recordJoin(joinResult);
@@ -175,7 +180,7 @@ final class Agent {
                     address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES),
                     Optional.of(savedLogs));
             pushedImages.start(address -> dial(sslContext, address, PushedImageStore.FLOW_CONTROL_WINDOW_BYTES),
-                    tasks::pushedImagesInUse);
+                    () -> Sets.union(prefetcher.pushedImages(), tasks.pushedImagesInUse()));
             CredentialRenewal renewal =
                     new CredentialRenewal(enrolment.directory(), tls,
                             request -> calls.callOne(channel -> RenewalCall.send(channel, request)),
@@ -206,7 +211,7 @@ final class Agent {
                     cluster,
                     tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests),
-                    images, pushedImages, volumes,
+                    images, prefetcher, pushedImages, volumes,
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers,
@@ -348,6 +353,11 @@ final class Agent {
         if (timeout.isPositive() && handover.isPresent() && ShutdownHandover.isMachineStopping()) {
             handover.get().run(timeout);
         }
+    }
+
+    /** Pushed images are stored in the state directory as well as in the engine. */
+    private List<Path> imageDirectories(EngineMonitor engine) {
+        return Stream.concat(engine.dataDirectories().stream(), Stream.of(stateDirectory)).toList();
     }
 
     private List<String> managers() {

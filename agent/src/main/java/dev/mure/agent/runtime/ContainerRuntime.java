@@ -3,6 +3,7 @@ package dev.mure.agent.runtime;
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.runtime.images.ImageLoader;
+import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImageFound;
@@ -178,6 +179,14 @@ public interface ContainerRuntime extends AutoCloseable {
      */
     Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
             throws ContainerRuntimeException, InterruptedException;
+
+    /**
+     * Pulls an image that has a digest, unless the node has it. Tasks that need it meanwhile share the pull.
+     *
+     * @param platform empty for the node's own
+     */
+    default void pullIfMissing(ImageName image, String platform, Optional<StoredLogin> login)
+            throws ContainerRuntimeException, InterruptedException {}
 
     /** Returns the images that were pulled for tasks. */
     default ImageStore images() {

@@ -1,6 +1,7 @@
 package dev.mure.agent.session;
 
 import dev.mure.agent.images.ImageCleanup;
+import dev.mure.agent.images.ImagePrefetcher;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.routes.RouteAssembler;
@@ -73,6 +74,7 @@ public final class SessionClient {
     private final StatusOutbox outbox;
     private final QueryHandler answers;
     private final ImageCleanup images;
+    private final ImagePrefetcher prefetcher;
     private final PushedImageStore pushedImages;
     private final AgentVolumes volumes;
     private final RouteAssembler routes;
@@ -104,7 +106,7 @@ public final class SessionClient {
             List<String> joinAddresses,
             ClusterFile cluster,
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
-            PushedImageStore pushedImages, AgentVolumes volumes, RouteAssembler routes,
+            ImagePrefetcher prefetcher, PushedImageStore pushedImages, AgentVolumes volumes, RouteAssembler routes,
             Function<String, ManagedChannel> dial,
             SessionSettings settings,
             Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,
@@ -118,6 +120,7 @@ public final class SessionClient {
         this.outbox = outbox;
         this.answers = answers;
         this.images = images;
+        this.prefetcher = prefetcher;
         this.pushedImages = pushedImages;
         this.volumes = volumes;
         this.routes = routes;
@@ -348,6 +351,7 @@ public final class SessionClient {
                             + stored.epoch() + "/" + stored.index());
         }
         tasks.apply(assignments);
+        prefetcher.apply(assignments);
         cluster.onApplied(assignments);
     }
 

@@ -15,7 +15,9 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
+import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.ImagePull;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RunCommand;
 import dev.mure.v1.RunningTask;
@@ -239,6 +241,22 @@ public final class TaskRegistry implements AutoCloseable {
                 .map(task -> task.assignment().getSpec().getContainer().getPushedImage())
                 .filter(digest -> !digest.isEmpty())
                 .collect(Collectors.toSet());
+    }
+
+    /** Returns true if a task that is meant to run has the image. Does not block. */
+    public boolean usesImage(ImagePull image) {
+        for (TaskController task : tasks.values()) {
+            Assignment assignment = task.assignment();
+            TaskState desired = assignment.getDesired().getState();
+            ContainerSpec container = assignment.getSpec().getContainer();
+            if ((desired == TaskState.TASK_STATE_READY || desired == TaskState.TASK_STATE_RUNNING)
+                    && container.getImage().equals(image.getImage())
+                    && container.getPushedImage().equals(image.getPushedImage())
+                    && assignment.getImageDigest().equals(image.getImageDigest())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns true if all tasks have terminated. */

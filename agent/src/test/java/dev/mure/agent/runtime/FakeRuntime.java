@@ -2,6 +2,7 @@ package dev.mure.agent.runtime;
 
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.TaskFile;
+import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.ImageFound;
@@ -244,6 +245,12 @@ public final class FakeRuntime implements ContainerRuntime {
     @Override
     public UsageSample sampleUsage(List<ContainerRef> running, Duration timeout) {
         return new UsageSample(Map.of(), "these containers use nothing");
+    }
+
+    @Override
+    public void pullIfMissing(ImageName image, String platform, Optional<StoredLogin> login)
+            throws ContainerRuntimeException, InterruptedException {
+        interceptCall("pull " + image.name());
     }
 
     @Override

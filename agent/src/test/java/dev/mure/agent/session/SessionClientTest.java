@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.images.ImageCleanup;
+import dev.mure.agent.images.ImagePrefetcher;
 import dev.mure.agent.images.pushed.FakeImageLoader;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.routes.RouteAssembler;
@@ -422,7 +423,8 @@ class SessionClientTest {
                     () -> description, List.of(join), file, registry, outbox,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
                             pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance()),
-                    cleanup, pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
+                    cleanup, new ImagePrefetcher(runtime, pushedImages, registry::usesImage, () -> 0),
+                    pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
                     dialer,
                     settings,
                     new Random(1), _ -> {}, () -> "", Optional::empty, Optional.empty());

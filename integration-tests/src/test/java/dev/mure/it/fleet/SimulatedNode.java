@@ -1,6 +1,7 @@
 package dev.mure.it.fleet;
 
 import dev.mure.agent.images.ImageCleanup;
+import dev.mure.agent.images.ImagePrefetcher;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.NetworkAccess;
@@ -99,6 +100,7 @@ final class SimulatedNode implements AutoCloseable {
                         new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
                 TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dialer);
                 PushedImageStore pushedImages = new PushedImageStore(directory.resolve("agent"), runtime.imageLoader());
+                ImagePrefetcher prefetcher = new ImagePrefetcher(runtime, pushedImages, tasks::usesImage, () -> 0);
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
             cluster.update(
                     record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index(),
@@ -108,7 +110,7 @@ final class SimulatedNode implements AutoCloseable {
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
                             _ -> RequestsCounted.getDefaultInstance()),
-                    images, pushedImages, volumes, new RouteAssembler(),
+                    images, prefetcher, pushedImages, volumes, new RouteAssembler(),
                     dialer, settings, random, _ -> {}, () -> "", Optional::empty, Optional.empty()).run();
         }
     }

@@ -187,7 +187,8 @@ public final class CurrentSpec {
         return spec.toBuilder().setPlacement(shared).build();
     }
 
-    private boolean isOnEligibleNode(Task task) {
+    /** True if the task's node meets the current constraints and platforms. */
+    public boolean isOnEligibleNode(Task task) {
         return meetsPlacementByNode.computeIfAbsent(task.getNodeId(), this::meetsPlacement);
     }
 

@@ -188,6 +188,16 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
+    public void pullIfMissing(ImageName image, String platform, Optional<StoredLogin> login)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            containers.pullIfMissing(image, platform, login);
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
+    @Override
     public ImageStore images() {
         return new DockerImages(engine, digests, pulled);
     }

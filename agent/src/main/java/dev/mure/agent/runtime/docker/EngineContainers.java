@@ -28,6 +28,7 @@ import dev.mure.agent.runtime.docker.images.RegistryAccess;
 import dev.mure.agent.runtime.docker.images.SharedPulls;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
+import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.SlotKey;
 import java.time.Duration;
 import java.util.List;
@@ -111,6 +112,14 @@ final class EngineContainers {
         ContainerRef created = new ContainerRef(request.taskId(), id.orElseThrow(() -> noSuchImage(image)));
         return new ExistingContainer(created, new ContainerState.Created(), new ContainerHealth.None(), image.digest(),
                 List.of());
+    }
+
+    void pullIfMissing(ImageName image, String platform, Optional<StoredLogin> login)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        if (digests.findLocal(image).isEmpty()) {
+            pulls.pull(RegistryAccess.of(image, login, logins).forPlatform(platform), _ -> {});
+            pulled.add(image, false);
+        }
     }
 
     /** Never pulls, and reports no digest: the spec already pins the content. */

@@ -108,6 +108,18 @@ class RegistryImagesOnEngineTest {
     }
 
     @Test
+    void pullsAheadByDigestAndLeavesTheImageToTheCleanup() throws Exception {
+        String digest = push("ahead");
+        push("moved");
+
+        runtime.pullIfMissing(image.pinnedTo(digest), "", LOGIN);
+
+        assertThat(runtime.images().pulled()).contains(image.pinnedTo(digest).reference());
+        registry.delete(image, digest);
+        runtime.pullIfMissing(image.pinnedTo(digest), "", LOGIN);
+    }
+
+    @Test
     void followsATagAfterTheRegistryDeletedThePulledImage() throws Exception {
         String oldDigest = push("old");
         pull();

@@ -1,7 +1,9 @@
 package dev.mure.manager.api.dispatcher;
 
 import com.google.common.collect.Sets;
+import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.rollout.PullAhead;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.DomainReadiness;
@@ -54,6 +56,7 @@ final class AffectedSessions {
         delta.services().forEach(id -> affected.addService(before, after, id));
         delta.objects().forEach(id -> affected.addObject(before, after, id));
         affected.addLeavingTasks(before, after, delta);
+        affected.addPulls(before, after, delta);
         if (!delta.objects().isEmpty() || !delta.nodes().isEmpty()) {
             affected.nodeIds.addAll(NodeVolumeOrders.busyNodeIds(after));
         }
@@ -114,6 +117,20 @@ final class AffectedSessions {
         return revisions.size() != before.revisionsOf(serviceId).size()
                 || revisions.stream().anyMatch(revision -> revision.getMeta().getVersion() > before.index()
                         && TaskFailures.hasOtherChanges(before, revision));
+    }
+
+    /** An image is pulled ahead on behalf of an old task. That depends on other tasks, on nodes and on a login. */
+    private void addPulls(ClusterState before, ClusterState after, StateDelta delta) {
+        Set<String> serviceIds = new HashSet<>(delta.services());
+        if (!delta.nodes().isEmpty() || !delta.objects().isEmpty()) {
+            after.rollouts().stream().filter(RolloutStates::isInProgress)
+                    .forEach(rollout -> serviceIds.add(rollout.getServiceId()));
+        }
+        for (String serviceId : serviceIds) {
+            Sets.symmetricDifference(PullAhead.byOldTask(before, serviceId).entrySet(),
+                    PullAhead.byOldTask(after, serviceId).entrySet())
+                    .forEach(pull -> after.task(pull.getKey()).ifPresent(this::addTask));
+        }
     }
 
     /** The drain period of a stopping task depends on its service's other tasks, and on their nodes. */

@@ -23,6 +23,7 @@ import dev.mure.v1.Assignments;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FileContent;
+import dev.mure.v1.ImagePulls;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OneOff;
@@ -51,6 +52,7 @@ final class NodeAssignments {
     private final String nodeId;
     private final Map<String, Assignment> sent = new HashMap<>();
     private NodeFiles files = new NodeFiles();
+    private NodePulls pulls = new NodePulls();
     private Set<String> sentVolumes = Set.of();
     /** The state in which volume deletions were last checked. */
     private ClusterState volumesCheckedState = ClusterState.empty();
@@ -68,6 +70,7 @@ final class NodeAssignments {
     List<Assignments> complete(ClusterState state, List<String> formerNodes) {
         sent.clear();
         files = new NodeFiles();
+        pulls = new NodePulls();
         sentVolumes = Set.of();
         volumesCheckedState = ClusterState.empty();
         List<Task> tasks = tasks(state);
@@ -84,6 +87,7 @@ final class NodeAssignments {
         }
         messages.forEach(message -> message.setMore(true));
         messages.getFirst().setComplete(true).addAllFormerNodeIds(formerNodes);
+        pulls.changes(state, tasks, Set.of()).ifPresent(messages.getLast()::setPullAhead);
         messages.getLast().setMore(false).addAllVolumesToDelete(volumesToDelete(state));
         return messages.stream().map(Assignments.Builder::build).toList();
     }
@@ -134,7 +138,8 @@ final class NodeAssignments {
         gone.forEach(sent::remove);
         List<Assignments> messages = new ArrayList<>(fileMessages.stream().map(Assignments.Builder::build).toList());
         List<String> volumes = volumesToDelete(state);
-        if (changed.isEmpty() && deleted.isEmpty() && volumes.isEmpty()) {
+        Optional<ImagePulls> images = pulls.changes(state, tasks, gone);
+        if (changed.isEmpty() && deleted.isEmpty() && volumes.isEmpty() && images.isEmpty()) {
             return messages;
         }
         List<String> deletedIds = deleted;
@@ -146,6 +151,8 @@ final class NodeAssignments {
             deletedIds = List.of();
             volumes = List.of();
         }
+        // Last, because the agent cancels a withdrawn pull unless it already has a task with that image.
+        images.ifPresent(all -> messages.add(messages.removeLast().toBuilder().setPullAhead(all).build()));
         return messages;
     }
 

@@ -13,6 +13,7 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.storage.BackupLocations;
+import dev.mure.manager.planning.storage.PathCopies;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.encryption.DataKeys;
@@ -21,6 +22,7 @@ import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
+import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -32,6 +34,7 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BindRecord;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Domain;
@@ -51,6 +54,8 @@ import dev.mure.v1.Network;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Notification;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.PathUse;
 import dev.mure.v1.PushedImage;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolledBackService;
@@ -417,6 +422,20 @@ class ManagerStoredFormatsTest {
             assertThat(description.getConditions(0).getDiskFault()).isEqualTo(HostCondition.DiskFault.newBuilder()
                     .setDirectory("/var/lib/docker").setDevice("/dev/sdb1").setError("Read-only file system").build());
             assertThat(TrackedProblem.parseFrom(problem).getFromShutdown()).isTrue();
+        }
+    }
+
+    @Test
+    void readsTheRecordOfBindMounts() throws Exception {
+        try (InputStream in = resource("departure.binds")) {
+            BindRecord record = BindRecord.parseFrom(in);
+
+            assertThat(new PathCopies(record.getSurvey().getCopiesList()).is("id1", "/srv/db", PathCopy.Kind.CONTENT))
+                    .isTrue();
+            assertThat(record.getUsesList()).containsExactly(
+                    PathUse.newBuilder().setPath("/srv/db").setNodeId("id2").setNodeName("n2").addSlots(1).build());
+            assertThat(BindRecords.describe(Service.newBuilder().setName("db").build(), record.getDepartures(0)))
+                    .isEqualTo("db.1 started on n2, but /srv/db on n1 did not move with it");
         }
     }
 

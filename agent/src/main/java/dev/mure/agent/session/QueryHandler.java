@@ -17,12 +17,10 @@ import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.OpenStream;
+import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathList;
 import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.StreamOpened;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -74,7 +72,7 @@ public final class QueryHandler {
                         response.setSavedLogsListed(streams.listSavedLogs(query.getListSavedLogs())).build();
                 case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
                 case FIND_MISSING_PATHS -> runtime.sharesFileSystem()
-                        ? response.setMissingPaths(missingPaths(query.getFindMissingPaths())).build()
+                        ? inspectPaths(query.getFindMissingPaths(), timeout, response)
                         : response.setError("the container engine is on another host").build();
                 case COUNT_REQUESTS ->
                         response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
@@ -115,17 +113,14 @@ public final class QueryHandler {
                 request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(), timeout);
     }
 
-    /** Omits a path whose existence the agent may not check, because the engine may have more permissions. */
-    private static PathList missingPaths(PathList queried) {
-        return PathList.newBuilder()
-                .addAllPaths(queried.getPathsList().stream().filter(QueryHandler::isMissing).toList()).build();
-    }
-
-    private static boolean isMissing(String path) {
-        try {
-            return Files.notExists(Path.of(path));
-        } catch (InvalidPathException e) {
-            return false; // The agent's locale cannot encode the path.
+    private static AgentResponse inspectPaths(PathList queried, Duration timeout, AgentResponse.Builder response) {
+        PathList.Builder missing = PathList.newBuilder();
+        for (PathCopy copy : PathInspector.inspect(queried.getPathsList(), timeout)) {
+            response.addPathCopies(copy);
+            if (copy.getKind() == PathCopy.Kind.MISSING) {
+                missing.addPaths(copy.getPath());
+            }
         }
+        return response.setMissingPaths(missing).build();
     }
 }

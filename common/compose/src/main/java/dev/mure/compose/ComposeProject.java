@@ -257,6 +257,9 @@ public final class ComposeProject {
         Map<String, String> configKeys = new HashMap<>();
         Map<String, List<String>> constraints = stack.getServicesList().stream().map(StackService::getSpec).collect(
                 Collectors.toMap(ServiceSpec::getName, spec -> spec.getTask().getPlacement().getConstraintsList()));
+        Set<String> written = stack.getServicesList().stream()
+                .flatMap(service -> service.getSpec().getTask().getContainer().getMountsList().stream())
+                .filter(mount -> !mount.getReadOnly()).map(MountKeys::requiredHostPath).collect(Collectors.toSet());
         List<RelativeMount> mounts = new ArrayList<>();
         document.get(SERVICES).entries().forEach((key, service) -> {
             for (YamlValue value : service.get("volumes").items()) {
@@ -269,7 +272,8 @@ public final class ComposeProject {
                                     _ -> RelativeMount.reserveConfigKey(Path.of(source), usedKeys));
                     mounts.add(new RelativeMount(value.location(), key,
                             constraints.getOrDefault(namespace.serviceName(key), List.of()), Path.of(source),
-                            mount.getTarget(), loader.contextOf(service, context).directory(), configKey));
+                            mount.getTarget(), loader.contextOf(service, context).directory(), configKey,
+                            written.contains(source)));
                 }
             }
         });

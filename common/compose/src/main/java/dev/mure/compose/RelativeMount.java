@@ -22,9 +22,10 @@ import java.util.Set;
  * @param source the absolute path that the nodes must have
  * @param directory the directory that the service's relative paths start at
  * @param configKey an unused key under {@code configs}; empty if the mount is a volume, which no config can replace
+ * @param writable true if any service of the stack can write to the source
  */
 public record RelativeMount(SourceLocation location, String service, List<String> constraints, Path source,
-        String target, Path directory, String configKey) {
+        String target, Path directory, String configKey, boolean writable) {
     private static final int MAX_KEY_LENGTH = 20;
 
     /** Returns a config key for the file that is not yet in the set, and adds it. */
@@ -45,8 +46,22 @@ public record RelativeMount(SourceLocation location, String service, List<String
         return InputQuoting.sanitize(location.format(source + " " + problem));
     }
 
-    /** Returns what to do about a missing source. If {@link #fitsInConfig}, the advice refers to lines that follow. */
-    public String advice() {
+    /**
+     * Returns what to do about a missing source. If {@link #fitsInConfig}, the advice refers to lines that follow. A
+     * writable source must not be copied, because a task could later start on the stale copy.
+     *
+     * @param holders the names of the nodes that are known to have the source
+     */
+    public String advice(List<String> holders) {
+        if (writable) {
+            String constraint = holders.size() == 1
+                    ? "keep the service on " + holders.getFirst() + " with the constraint node.hostname=="
+                            + holders.getFirst()
+                    : "keep its data on one node, and the service with the constraint node.hostname==NODE";
+            return constraint + (fitsInConfig()
+                    ? "; if the service only reads the file, replace the mount with the lines below instead"
+                    : ", or use a named volume; if the service only reads it, mount it with :ro");
+        }
         if (fitsInConfig()) {
             return "replace the mount with the lines below, which carry a read-only copy to every node";
         }

@@ -27,8 +27,10 @@ import dev.mure.v1.TaskStatus;
 import dev.mure.v1.VolumeSupport;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -48,6 +50,7 @@ final class SimulatedAgent {
     private final Random random;
     private final TreeMap<String, SimulatedContainer> containers = new TreeMap<>();
     private final SentFiles files = new SentFiles();
+    private final Set<String> missingPaths = new HashSet<>();
     private boolean hostUp = true;
     private boolean connected;
     private boolean connecting;
@@ -90,6 +93,11 @@ final class SimulatedAgent {
 
     String session() {
         return session;
+    }
+
+    /** Makes the node reject the tasks that mount the path. */
+    void removePath(String path) {
+        missingPaths.add(path);
     }
 
     void boot() {
@@ -366,6 +374,9 @@ final class SimulatedAgent {
         schedule(container, simulation.faults().prepareTime(), () -> {
             if (container.image == SimulatedImage.MISSING) {
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE);
+            } else if (container.spec.getContainer().getMountsList().stream()
+                    .anyMatch(mount -> missingPaths.contains(mount.getSource()))) {
+                fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
             } else if (!SimulatedImage.canRunOn(container.imageReference(), nodeId)
                     || simulation.faults().engineFails()) {
                 container.registryUnavailable = random.nextBoolean();

@@ -205,9 +205,19 @@ final class NodeUpdate implements Command {
             for (PlannedDeparture task : plan.getTasksList()) {
                 if (task.getFate() == Fate.STRANDED) {
                     lines.add(task.getName() + " stops without a replacement: " + task.getReason());
+                } else if (task.getFate() != Fate.FINISHES && task.getFate() != Fate.STAYS
+                        && task.getPathsLeftBehindCount() > 0) {
+                    lines.add(task.getName() + " leaves " + node + leftBehind(task)
+                            + ": the new task uses what its own node has there, and cannot start where the path is missing");
                 }
             }
             return lines;
+        }
+
+        private static String leftBehind(PlannedDeparture task) {
+            return task.getPathsLeftBehindCount() == 0
+                    ? ""
+                    : ", but " + String.join(", ", task.getPathsLeftBehindList()) + " will not move with it";
         }
 
         private static String stoppedServices(PlanNodeUpdateResponse plan) {
@@ -226,7 +236,7 @@ final class NodeUpdate implements Command {
 
         private static String describeOutcome(PlannedDeparture task) {
             return switch (task.getFate()) {
-                case MOVES -> "move to " + task.getToNodeName();
+                case MOVES -> "move to " + task.getToNodeName() + leftBehind(task);
                 case ENDS -> "stop, and need no replacement";
                 case FINISHES -> "finish there first: it is a running job";
                 case STAYS -> "stay: " + task.getReason();

@@ -15,7 +15,7 @@ import java.util.List;
 
 /**
  * Warns about the nodes that lack the sources of a stack's relative mounts. The deployment continues, because the
- * scheduler retries a failed task on other nodes.
+ * scheduler prefers the nodes that have them.
  */
 final class RelativeMountCheck {
     private RelativeMountCheck() {}
@@ -27,7 +27,10 @@ final class RelativeMountCheck {
             RelativeMount mount = mounts.get(i);
             HostPathResult result = results.get(i);
             if (result.getMissing().getCount() + result.getUnchecked().getCount() > 0) {
-                invocation.warn(List.of(mount.warning(describe(result) + ": " + mount.advice())));
+                // A node that was not checked may have the real data.
+                List<String> holders =
+                        result.getUnchecked().getCount() == 0 ? result.getHolders().getNamesList() : List.of();
+                invocation.warn(List.of(mount.warning(describe(result) + ": " + mount.advice(holders))));
                 if (mount.fitsInConfig()) {
                     replaceable.add(mount);
                 }

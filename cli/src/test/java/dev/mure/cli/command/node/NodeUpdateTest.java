@@ -197,6 +197,18 @@ class NodeUpdateTest extends TestWithManager {
     }
 
     @Test
+    void aDrainNamesTheDirectoriesThatStayBehind() {
+        PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder();
+        plan.addTasksBuilder().setName("git.1").setFate(Fate.MOVES).setToNodeName("h2").addPathsLeftBehind("/srv/git");
+        manager.respond("PlanNodeUpdate", plan.build()).respond("UpdateNode", UpdateNodeResponse.getDefaultInstance());
+
+        assertThat(mure("node", "update", "--availability", "drain", "h1").err())
+                .startsWith("mure: git.1 leaves h1, but /srv/git will not move with it");
+        assertThat(mure("node", "update", "--availability", "drain", "--plan", "h1").out())
+                .contains("move to h2, but /srv/git will not move with it");
+    }
+
+    @Test
     void aDrainNamesTheServicesThatItLeavesWithoutATask() {
         PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder();
         plan.addTasksBuilder().setServiceName("db").setName("db.1").setFate(Fate.STRANDED).setStopsService(true)

@@ -87,7 +87,7 @@ class RelativeMountCheckTest extends TestWithManager {
                 .setUnchecked(NodeSample.newBuilder().setCount(1).addNames("n3")).build());
 
         CliRun run = plan(SERVICE + """
-                    volumes: ["./html:/html", "data:/data"]
+                    volumes: ["./html:/html:ro", "data:/data:ro"]
                 volumes:
                   data: {driver_opts: {type: none, o: bind, device: ./data}}
                 """);
@@ -95,6 +95,20 @@ class RelativeMountCheckTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err()).hasLineCount(2).contains("/html is missing on n2: copy it there",
                 "/data could not be checked on n3: create it there");
+    }
+
+    @Test
+    void advisesAConstraintInsteadOfACopyForASourceThatIsWritten() throws IOException {
+        Files.createDirectory(directory.resolve("data"));
+        HostPathResult onN1 = missingOn(1, "n2").toBuilder()
+                .setHolders(NodeSample.newBuilder().setCount(1).addNames("n1")).build();
+        stubResults(onN1, onN1, missingOn(2, "n1", "n2"));
+
+        String err = plan(SERVICE + "    volumes:\n    - ./data:/a\n    - ./data:/b:ro\n    - ./new:/c").err();
+
+        assertThat(err).hasLineCount(3).doesNotContain("copy it", "create it").contains(
+                "/data is missing on n2: keep the service on n1 with the constraint node.hostname==n1",
+                "/new is missing on n1, n2: keep its data on one node");
     }
 
     @Test

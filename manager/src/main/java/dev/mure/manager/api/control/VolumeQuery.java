@@ -3,7 +3,6 @@ package dev.mure.manager.api.control;
 import com.google.protobuf.Message;
 import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
@@ -19,7 +18,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.VolumeCopy;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -69,11 +67,6 @@ public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
                 || !Feature.VOLUME_QUERY.isSupportedBy(node.getDescription())) {
             return AgentResponse.getDefaultInstance();
         }
-        AgentResult result = agents.tryQuery(node.getId(), query, deadline.remaining());
-        while (result.status().getCode() == Status.Code.UNAVAILABLE && !deadline.isExpired()
-                && grace.awaitRetry(node.getId())) {
-            result = agents.tryQuery(node.getId(), query, deadline.remaining());
-        }
-        return result.response();
+        return grace.query(agents, node.getId(), query, deadline);
     }
 }

@@ -1,6 +1,5 @@
 package dev.mure.manager.operations.service;
 
-import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.NextState;
@@ -99,17 +98,7 @@ public final class VolumeAdoption {
         }
         return warnings.isEmpty()
                 ? result
-                : new DecisionResult<>(mutations, result.request(), withWarnings(result.response(), mutations));
-    }
-
-    @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
-    private <R extends Message> R withWarnings(R response, List<Mutation> mutations) {
-        Descriptor type = response.getDescriptorForType();
-        Message.Builder extended = response.toBuilder();
-        for (String warning : warnings) {
-            extended.addRepeatedField(type.findFieldByName("warnings"), warning);
-        }
-        return (R) extended.setField(type.findFieldByName("index"), NextState.index(state, mutations)).build();
+                : ExtendedResult.of(state, result, mutations, warnings);
     }
 
     /** A service without replicas counts, because {@code mure run} uses the volumes of its first slot. */

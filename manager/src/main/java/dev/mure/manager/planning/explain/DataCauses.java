@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
@@ -206,7 +207,7 @@ public final class DataCauses {
     }
 
     private boolean hasFurtherData(Task task) {
-        return LocalVolumes.of(state, task).size() > 1;
+        return LocalVolumes.of(state, task).size() > 1 || !new BindLocator(state).dataPaths(task).isEmpty();
     }
 
     /** Returns the commands that make services give up their data of the volumes for that on a node. */

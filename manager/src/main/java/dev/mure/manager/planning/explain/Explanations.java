@@ -209,6 +209,8 @@ public final class Explanations {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
+        new BindCauses(state).leftBehind(service, nowMillis)
+                .ifPresent(cause -> findings.add(Finding.of(service, cause)));
         piledReplicas.of(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         HealthCheckCauses.redirectedProbe(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         OutdatedFiles.of(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));

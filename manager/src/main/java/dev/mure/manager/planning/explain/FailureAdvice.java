@@ -11,7 +11,6 @@ import dev.mure.spec.MountText;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
-import dev.mure.v1.Mount;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -112,13 +111,8 @@ record FailureAdvice(ClusterState state) {
                             "stop the process on " + nodeName(failed) + " that uses the port, or publish another",
                             new PortAdvice(state).moveCommand(port, name)))
                     .orElse(null);
-            case MOUNT_REFUSED -> spec.getContainer()
-                    .getMountsList()
-                    .stream()
-                    .filter(mount -> mount.getType() == Mount.Type.BIND)
-                    .findFirst()
-                    .map(mount -> new Advice("on " + nodeName(failed) + ", create the directory",
-                            "mkdir -p " + ShellQuoting.quote(mount.getSource())))
+            case MOUNT_REFUSED -> BindCauses.missingSource(failed)
+                    .map(path -> new BindCauses(state).adviseOnMissingSource(service, failed, path))
                     .orElseGet(
                             () -> new Advice("fix the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
             case VOLUME_DIFFERS -> spec.getContainer()

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;
 import dev.mure.v1.Revision;
@@ -120,6 +121,7 @@ record FailureCauses(ClusterState state, long nowMillis, TaskProblem taskProblem
         }
         FailingNodes.of(state, failed.getServiceId(), failed.getRevision(), nowMillis)
                 .stream()
+                .filter(node -> !node.equals(failed.getNodeId()) || !new BindLocator(state).isOnOwnNode(failed))
                 .sorted()
                 .map(node -> taskProblems.nodeName(node)
                         + " is avoided for a while: the service fails there repeatedly")

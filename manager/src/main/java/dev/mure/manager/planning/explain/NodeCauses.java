@@ -12,6 +12,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -179,6 +180,9 @@ final class NodeCauses {
                         .stream()
                         .filter(task -> task.getNodeId().equals(node.getId()) && TaskStates.hasFailed(task))
                         .reduce((older, newer) -> newer)
+                        // A node need not have the service's paths, and the node with its data is never avoided.
+                        .filter(failed -> BindCauses.missingSource(failed).isEmpty()
+                                && !new BindLocator(state).isOnOwnNode(failed))
                         .map(failed -> Finding.of(node, avoided(node, service, failed)))
                         .stream())
                 .toList();

@@ -78,7 +78,9 @@ final class SlotCauses {
         }
         Optional<Task> predecessor = failedPredecessor(state, task);
         if (TaskStates.isRunning(task)) {
-            return predecessor.filter(_ -> mayBeCrashLooping(task, nowMillis))
+            // A running task has found its paths.
+            return predecessor
+                    .filter(failed -> mayBeCrashLooping(task, nowMillis) && BindCauses.missingSource(failed).isEmpty())
                     .map(failed -> failures.restarted(failed, task))
                     .or(() -> RefusedDomains.of(state, task));
         }

@@ -13,6 +13,7 @@ import dev.mure.manager.planning.rollout.RolloutPlanner;
 import dev.mure.manager.planning.schedule.SchedulePlanner;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.BackupPlanner;
+import dev.mure.manager.planning.storage.BindPlanner;
 import dev.mure.manager.planning.storage.MisplacedTaskPlanner;
 import dev.mure.manager.planning.storage.MovePlanner;
 import dev.mure.manager.planning.storage.VolumePlanner;
@@ -33,7 +34,7 @@ public final class Planners {
     /**
      * Returns all planners.
      *
-     * <p>The order affects correctness in four places. The rollout and volume planners must see terminated tasks before
+     * <p>The order affects correctness in four places. The rollout, volume and bind planners must see terminated tasks before
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
      * desired. A task that is prepared away from its data must be replaced before any planner can start it, also after a
      * cancelled move. A job's timer must see the job's next tasks, or it would start over between two of them. A failure
@@ -69,6 +70,7 @@ public final class Planners {
         return List.of(
                 new LivenessPlanner(),
                 new VolumePlanner(),
+                new BindPlanner(),
                 new MovePlanner(ids, Scheduler::findRejection),
                 new MisplacedTaskPlanner(ids),
                 skippable(new MeshPlanner(), "new nodes do not join overlay networks"),

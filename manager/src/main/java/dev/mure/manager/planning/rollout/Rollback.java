@@ -100,7 +100,7 @@ public final class Rollback {
                 .setNumber(1 + revisions.stream().mapToLong(Revision::getNumber).max().orElseThrow())
                 .setTagMoved(CurrentSpec.hasTagMoved(revisions, task, base.getImageDigest()))
                 .clearMeta().clearStable().clearStableAt().clearRejected().clearRestoredAfter().clearFailing()
-                .clearFailedRequests().clearServedWell().clearFailureHistory().build();
+                .clearFailedRequests().clearServedWell().clearFailureHistory().clearBindRecord().build();
         List<Revision> equal = revisions.stream().filter(revision -> CurrentSpec.equal(revision, created)).toList();
         // Returning to a rejected revision under a new number does not redeem it.
         String failure = equal.stream().max(BY_LAST_USE).map(Revision::getFailedRequests).orElse("");

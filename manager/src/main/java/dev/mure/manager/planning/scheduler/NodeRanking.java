@@ -3,6 +3,7 @@ package dev.mure.manager.planning.scheduler;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.planning.scheduler.NodeGroups.GroupCounts;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataClaim;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.DataNodes;
@@ -18,6 +19,7 @@ import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,9 +32,11 @@ import java.util.TreeSet;
  * Picks the best of the nodes that can accept a task. The criteria are, in order:
  * <ol>
  * <li>the node's disks work;</li>
+ * <li>the node has the data of the task's bind mounts ({@link BindLocator});</li>
  * <li>the service does not fail repeatedly on the node;</li>
  * <li>the node fits all services that share volumes with the task ({@link VolumeGroups});</li>
  * <li>the fewest infrastructure failures of the task's slot;</li>
+ * <li>the node has the sources of the task's bind mounts;</li>
  * <li>the spread group with the fewest tasks of the service;</li>
  * <li>the fewest tasks of the service;</li>
  * <li>the fewest tasks overall;</li>
@@ -68,6 +72,7 @@ final class NodeRanking {
     private final Set<TaskClass> unplaceable = new HashSet<>();
     private final Map<TaskClass, String> reasons = new HashMap<>();
     private final DataLocator data;
+    private final BindLocator binds;
     private final RemovalFence fence;
     private final VolumeGroups volumeGroups;
     /**
@@ -83,6 +88,7 @@ final class NodeRanking {
         this.nowMillis = nowMillis;
         this.unschedulableReasons = new UnschedulableReasons(state);
         this.data = new DataLocator(state);
+        this.binds = new BindLocator(state);
         this.fence = new RemovalFence(state);
         for (Node node : ClusterCapacity.candidates(state)) {
             Candidate candidate = new Candidate(candidates.size(), NodeCapacity.of(state, node));
@@ -144,15 +150,29 @@ final class NodeRanking {
         String reason = takenOver.isEmpty()
                 ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
                 : reason(task, taskClass, takenOver);
-        return taskClass.data.required().isPresent() ? new DataWaitReason(state, data).describe(task, reason) : reason;
+        if (taskClass.data.required().isPresent()) {
+            return new DataWaitReason(state, data).describe(task, reason);
+        }
+        return awaitedNode(task, taskClass.data)
+                .map(node -> "waiting for " + node.getName() + ", which has the data of its bind mounts: " + reason)
+                .orElse(reason);
+    }
+
+    private Optional<Node> awaitedNode(Task task, DataNodes allowed) {
+        return binds.awaitedNode(task, nowMillis).map(BindLocator.AwaitedNode::node)
+                .filter(node -> allowed.allows(node.getId()));
     }
 
     private TaskClass classify(Task task) {
         DataNodes nodes = data.allowedNodes(task, node -> Optional.ofNullable(byNode.get(node))
                 .map(match -> serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[match.position])
                 .orElse(0));
+        String onlyNodeId = ImportPhases.pinnedNodeId(state, task);
+        if (onlyNodeId.isEmpty()) {
+            onlyNodeId = awaitedNode(task, nodes).map(Node::getId).orElse("");
+        }
         TaskClass taskClass =
-                new TaskClass(task.getServiceId(), task.getRevision(), ImportPhases.pinnedNodeId(state, task), nodes,
+                new TaskClass(task.getServiceId(), task.getRevision(), onlyNodeId, nodes,
                         TaskRequirements.predecessorNodeOf(state, task), fence.placementClaims(task));
         if (nodes.required().isPresent()) {
             dataBoundClasses.put(task.getId(), taskClass);
@@ -174,13 +194,16 @@ final class NodeRanking {
         GroupCounts groupCounts =
                 groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
                         leaving > 0 ? predecessorPosition : -1);
+        BindLocator.Rating rating = binds.rate(task, () -> Arrays.stream(serviceTasks).sum());
         Optional<Ranked> best = Optional.empty();
         for (Candidate candidate : suitableNodes(task, taskClass, required)) {
             boolean isPredecessorNode = candidate.position == predecessorPosition;
             int discount = isPredecessorNode ? leaving : 0;
-            Ranked next = new Ranked(candidate, avoided.contains(candidate.nodeId()),
-                    fitGroup.contains(candidate.nodeId()), failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
-                    serviceTasks[candidate.position] - discount, candidate.liveTasks - discount, isPredecessorNode);
+            int otherTasks = serviceTasks[candidate.position] - discount;
+            Ranked next = new Ranked(candidate, rating.of(candidate.nodeId(), otherTasks),
+                    avoided.contains(candidate.nodeId()), fitGroup.contains(candidate.nodeId()),
+                    failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
+                    otherTasks, candidate.liveTasks - discount, isPredecessorNode);
             // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
             if ((best.isEmpty() || next.isBetterThan(best.get()))
                     && candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
@@ -216,6 +239,7 @@ final class NodeRanking {
             Map<String, ResourceDemand> takenOver) {
         List<NetworkAddress> addresses = candidate.capacity.reserve(requirements, takenOver(takenOver, candidate));
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
+        binds.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
         serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
         volumeGroups.recordPlacement(task, candidate.nodeId());
@@ -343,7 +367,8 @@ final class NodeRanking {
         }
     }
 
-    private record Ranked(Candidate candidate, boolean isAvoided, boolean fitsVolumeGroup, int failures,
+    private record Ranked(Candidate candidate, BindLocator.Affinity affinity, boolean isAvoided,
+            boolean fitsVolumeGroup, int failures,
             GroupCounts groupCounts,
             int serviceTasks, int liveTasks,
             boolean isPredecessorNode) {
@@ -356,6 +381,10 @@ final class NodeRanking {
             if (candidate.hasDiskFault != other.candidate.hasDiskFault) {
                 return other.candidate.hasDiskFault;
             }
+            int dataOrder = affinity.compareData(other.affinity);
+            if (dataOrder != 0) {
+                return dataOrder > 0;
+            }
             if (isAvoided != other.isAvoided) {
                 return other.isAvoided;
             }
@@ -364,6 +393,9 @@ final class NodeRanking {
             }
             if (failures != other.failures) {
                 return failures < other.failures;
+            }
+            if (affinity.hint() != other.affinity.hint()) {
+                return affinity.hint() > other.affinity.hint();
             }
             int groupOrder = groupCounts.compare(candidate.position, other.candidate.position);
             if (groupOrder != 0) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.VolumeClient;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +47,7 @@ public final class VolumeGroups {
 
     private final ClusterState state;
     private final DataLocator data;
+    private final BindLocator binds;
     private final List<NodeCapacity> nodes;
     /** The groups by slot number and service id. */
     private final Map<Integer, Map<String, Group>> groups = new HashMap<>();
@@ -54,6 +57,7 @@ public final class VolumeGroups {
     VolumeGroups(ClusterState state, DataLocator data, List<NodeCapacity> nodes) {
         this.state = state;
         this.data = data;
+        this.binds = new BindLocator(state);
         this.nodes = nodes;
     }
 
@@ -194,13 +198,15 @@ public final class VolumeGroups {
                 .of(state, Optional.of(member.client().service()), member.client().revision(), "", "")
                 .withoutNetworks();
         List<Task> replaced = liveTasks(member);
+        Predicate<String> hasPaths =
+                binds.suitableNodes(member.client().service(), member.client().task(), member.slot().getSlot());
         List<NodeCapacity> accepting = new ArrayList<>();
         for (NodeCapacity node : candidates) {
             String nodeId = node.node().getId();
             ResourceDemand takenOver = replaced.stream().filter(task -> task.getNodeId().equals(nodeId))
                     .map(state::demandOf).findFirst().orElse(ResourceDemand.NONE);
             if (member.volumes().stream().allMatch(volume -> data.admitsNewUser(volume, nodeId))
-                    && node.findFailure(required, takenOver).isEmpty()) {
+                    && hasPaths.test(nodeId) && node.findFailure(required, takenOver).isEmpty()) {
                 List<NetworkAddress> _ = node.reserve(required, takenOver);
                 accepting.add(node);
             }

@@ -24,8 +24,8 @@ public final class RunData {
     private RunData() {}
 
     /**
-     * Locates the data that a spec mounts. A running task shows where it is; without one, the volumes' records do, and
-     * then the service's last task.
+     * Locates the data that a spec mounts. A running task shows where it is; without one, the records of volumes and
+     * bind mounts do, and then the service's last task.
      */
     public static Location locate(ClusterState state, Service origin, TaskSpec spec) {
         List<Task> placed = state.tasksOfService(origin.getId()).stream()
@@ -38,16 +38,18 @@ public final class RunData {
         if (spec.getContainer().getMountsList().stream().allMatch(mount -> mount.getSource().isEmpty())) {
             return new Location(slot, "");
         }
+        Task next = Task.newBuilder().setServiceId(origin.getId()).setRevision(origin.getRevision()).setSlot(slot)
+                .build();
         if (running.isEmpty() && !LocalVolumes.in(spec).isEmpty()) {
-            Task next = Task.newBuilder().setServiceId(origin.getId()).setRevision(origin.getRevision()).setSlot(slot)
-                    .build();
             for (SortedSet<String> holders : new DataLocator(state).bindingVolumes(next).values()) {
                 if (!holders.isEmpty()) {
                     return new Location(slot, holders.getFirst());
                 }
             }
         }
-        return new Location(slot, last.map(Task::getNodeId).orElse(""));
+        return new Location(slot, running.map(Task::getNodeId)
+                .or(() -> new BindLocator(state).ownNode(next).filter(id -> state.node(id).isPresent()))
+                .or(() -> last.map(Task::getNodeId)).orElse(""));
     }
 
     /** True if the mount is a named volume or a host path that the task can write to. */

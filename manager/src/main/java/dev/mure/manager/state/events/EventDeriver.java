@@ -17,6 +17,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
+import dev.mure.v1.PathDeparture;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
@@ -70,6 +71,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofFailedTasks).ifPresent(events::add));
+        delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofDepartures(service))));
         return events;
     }
 
@@ -140,6 +142,20 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             attributes.put("logs", "mure service logs " + service.getName());
         }
         return Optional.of(event("service", TaskFailures.EVENT_ACTION, service.getId(), attributes));
+    }
+
+    /** Returns an event for each slot that has just started away from the data of its bind mounts. */
+    private List<Event> ofDepartures(Service service) {
+        List<Event> events = new ArrayList<>();
+        for (PathDeparture departure : BindRecords.of(after, service.getId()).getDeparturesList()) {
+            if (!BindRecords.of(before, service.getId()).getDeparturesList().contains(departure)) {
+                Map<String, String> attributes = nameAttributes(service.getName());
+                putIfChanged(attributes, "problem", "none", "directory-left-behind");
+                attributes.put("problem.message", BindRecords.describe(service, departure));
+                events.add(event("service", UPDATE, service.getId(), attributes));
+            }
+        }
+        return events;
     }
 
     /** Returns an event for a new verdict against an update that has completed, whose state therefore does not tell. */

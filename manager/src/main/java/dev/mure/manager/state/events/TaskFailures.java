@@ -29,14 +29,14 @@ public final class TaskFailures {
         return history;
     }
 
-    /** True if the revision is new, or differs from the earlier state's in more than the record of failures. */
+    /** True if the revision is new, or differs from the earlier state's in more than the service's records. */
     public static boolean hasOtherChanges(ClusterState before, Revision revision) {
         return before.revision(revision.getServiceId(), revision.getNumber())
                 .filter(old -> withoutRecord(old).equals(withoutRecord(revision))).isEmpty();
     }
 
     private static Revision withoutRecord(Revision revision) {
-        return revision.toBuilder().clearMeta().clearFailureHistory().build();
+        return revision.toBuilder().clearMeta().clearFailureHistory().clearBindRecord().build();
     }
 
     /** Returns the failed tasks that have left the task history, but whose nodes retain their logs; oldest first. */

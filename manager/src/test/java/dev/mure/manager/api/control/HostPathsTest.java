@@ -2,18 +2,38 @@ package dev.mure.manager.api.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.planning.storage.BindLocator;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CheckHostPathsRequest;
 import dev.mure.v1.CheckHostPathsResponse;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.HostPathCheck;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
+import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathList;
+import dev.mure.v1.PlanNodeUpdateRequest;
+import dev.mure.v1.PlanNodeUpdateResponse;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +69,84 @@ class HostPathsTest extends SampleServicesFixture {
         assertThat(response.getResults(1).getMissing().getCount() + response.getResults(1).getUnchecked().getCount())
                 .isZero();
         assertThat(queried).containsExactlyInAnyOrder("has", "lacks", "silent");
+    }
+
+    /** Adds an agent with content at every path, one with older content, and an older agent that lacks every path. */
+    private void addAgentsWithCopies() {
+        List.of("fresh", "stale").forEach(name -> addAgent(name, FeatureLevel.CURRENT));
+        addAgent("older", 17);
+        manager.agents = (nodeId, query, _) -> {
+            if (nodeId.equals("older")) {
+                return AgentResponse.newBuilder().setMissingPaths(query.getFindMissingPaths()).build();
+            }
+            AgentResponse.Builder response = AgentResponse.newBuilder().setMissingPaths(PathList.getDefaultInstance());
+            query.getFindMissingPaths().getPathsList().forEach(path -> response.addPathCopiesBuilder().setPath(path)
+                    .setKind(PathCopy.Kind.CONTENT)
+                    .setChangedAt(Timestamps.fromSeconds(nodeId.equals("fresh") ? 9 : 1)));
+            return response.build();
+        };
+    }
+
+    private static ServiceSpec mounting(String name, String path, String... constraints) {
+        ServiceSpec.Builder spec = SpecSamples.redis(name, "redis:3").toBuilder();
+        spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.BIND).setSource(path)
+                .setTarget("/data");
+        spec.getTaskBuilder().getPlacementBuilder().addAllConstraints(List.of(constraints));
+        return spec.build();
+    }
+
+    private Set<String> nodesWithData(String service, ServiceSpec spec) {
+        ClusterState state = manager.state.current();
+        return new BindLocator(state).nodesWithData(state.serviceByName(service).orElseThrow(), spec.getTask());
+    }
+
+    @Test
+    void creationsAndUpdatesStoreTheCopiesAndWarnOfRisks() {
+        addAgentsWithCopies();
+        CreateServiceResponse created =
+                control.createService(CreateServiceRequest.newBuilder().setSpec(mounting("git", "/a")).build());
+        assertThat(created.getWarningsList()).anyMatch(warning -> warning.contains(
+                "/a differs between fresh (changed 1970-01-01T00:00:09Z), stale (changed 1970-01-01T00:00:01Z)"));
+        assertThat(nodesWithData("git", mounting("git", "/a"))).containsExactly("fresh");
+
+        UpdateServiceResponse updated = control.updateService(UpdateServiceRequest.newBuilder().setService("git")
+                .setSpecVersion(created.getSpecVersion()).setSpec(mounting("git", "/b", "node.id==older")).build());
+        assertThat(updated.getWarningsList()).anyMatch(
+                warning -> warning.contains("/b has content only on fresh, stale, which the constraints exclude"));
+        assertThat(nodesWithData("git", mounting("git", "/b"))).containsExactly("fresh");
+
+        addAgent("ancient", 10);
+        assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(mounting("wiki", "/c")).build())
+                .getWarningsList())
+                .anyMatch(warning -> warning.contains("/c could not be inspected on ancient"));
+    }
+
+    @Test
+    void aDeploymentStoresTheCopiesForServicesThatStillWait() {
+        addAgentsWithCopies();
+        ServiceSpec app = mounting("shop_app", "/app");
+
+        control.deployStack(DeployStackRequest.newBuilder().setStack(StackSpec.newBuilder().setName("shop")
+                .addServices(StackService.newBuilder().setSpec(mounting("shop_db", "/db")))
+                .addServices(StackService.newBuilder().setSpec(app).addDependsOn("shop_db"))).build());
+
+        assertThat(nodesWithData("shop_db", app)).containsExactly("fresh");
+    }
+
+    @Test
+    void thePlanOfADrainNamesThePathsThatStay() {
+        addAgentsWithCopies();
+        String id = control
+                .createService(
+                        CreateServiceRequest.newBuilder().setSpec(mounting("git", "/git/{{.Task.Slot}}")).build())
+                .getId();
+        addTask("t1", id, 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "fresh");
+
+        PlanNodeUpdateResponse plan = control.planNodeUpdate(PlanNodeUpdateRequest.newBuilder()
+                .setUpdate(UpdateNodeRequest.newBuilder().setNode("fresh").setAvailability(Node.Availability.DRAIN))
+                .build());
+
+        assertThat(plan.getTasks(0).getPathsLeftBehindList()).containsExactly("/git/1");
     }
 
     @Test

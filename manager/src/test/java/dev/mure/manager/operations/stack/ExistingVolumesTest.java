@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.planning.explain.DataCauses;
 import dev.mure.manager.planning.explain.Explanations;
@@ -22,7 +23,9 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
+import dev.mure.v1.PathCopy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
@@ -47,6 +50,7 @@ class ExistingVolumesTest {
 
     private final StackScenario shop = new StackScenario();
     private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
+    private final List<PathCopy> paths = new ArrayList<>();
     private Set<String> silent = Set.of();
 
     private static VolumeCopy.Builder copy(String volume, long changedSeconds) {
@@ -85,7 +89,9 @@ class ExistingVolumesTest {
         StackSpec stack = shop.stackSpec();
         List<ServiceSpec> specs = stack.getServicesList().stream().map(StackService::getSpec).toList();
         DeployStackResponse response = shop.decide(VolumeAdoption.extend(
-                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId, ""),
+                new SurveyedPaths(specs, paths).inStack("shop",
+                        new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId,
+                                "")),
                 specs, new VolumeSurvey(VolumeAdoption.unknownVolumes(shop.state(), specs), copies, silent)));
         shop.advance(25);
         return response.getWarningsList();
@@ -282,6 +288,49 @@ class ExistingVolumesTest {
 
         assertThat(deploy()).isEmpty();
         assertThat(placement()).isEqualTo("app.1=n2 backup.1=n2 db.1=n2");
+    }
+
+    private static Consumer<ServiceSpec.Builder> binding(boolean readOnly) {
+        return spec -> spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.BIND)
+                .setSource("/srv").setTarget("/srv").setReadOnly(readOnly);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EMPTY, false", "MISSING, true"})
+    void theBindSourceOfALaterServiceBringsTheGroupToItsNode(PathCopy.Kind onN1, boolean readOnly)
+            throws RejectedException {
+        paths.add(PathCopy.newBuilder().setPath("/srv").setNodeId("n1").setKind(onN1).build());
+        paths.add(PathCopy.newBuilder().setPath("/srv").setNodeId("n2").setKind(PathCopy.Kind.CONTENT).build());
+        shop.service("app", "app:1", mounting("files")).service("web", "web:1", mounting("files", binding(readOnly)),
+                "app");
+
+        assertThat(deploy()).isEmpty();
+        assertThat(placement()).isEqualTo("app.1=n2 web.1=n2");
+    }
+
+    @Test
+    void aNewVolumeDoesNotDrawAServiceAwayFromItsDirectory() throws RejectedException {
+        shop.service("web", "web:1", spec -> {
+            binding(false).andThen(on("n2")).accept(spec);
+            return StackScenario.replicas(1).apply(spec);
+        });
+        deploy();
+
+        shop.service("app", "app:1", mounting("files")).service("web", "web:1", mounting("files", binding(false)),
+                "app");
+        deploy();
+
+        assertThat(placement()).isEqualTo("app.1=n2 web.1=n2");
+    }
+
+    @Test
+    void unitingAVolumeLeavesAServiceWithItsDirectory() throws RejectedException {
+        shop.cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
+        shop.service("app", "app:1", mounting("files", on("n1"))).service("db", "db:1",
+                mounting("files", binding(false).andThen(on("n2"))));
+        deploy();
+
+        assertThat(explain().getFirst().getDetails(1)).contains("mure volume move --from n1 files n2");
     }
 
     @Test

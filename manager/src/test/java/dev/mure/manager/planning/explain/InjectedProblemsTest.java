@@ -262,7 +262,8 @@ class InjectedProblemsTest {
                 new ProblemCase("a directory to mount is missing", withFailedTask(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                         "invalid mount config for type \"bind\": bind source path does not exist: /srv/web"),
-                        ProblemKind.MOUNT_REFUSED, "web.1", "invalid mount config", "", "mkdir -p /srv/web"),
+                        ProblemKind.MOUNT_REFUSED, "web.1", "invalid mount config", "",
+                        SERVICE_UPDATE + "--constraint-add node.hostname==NODE web"),
                 new ProblemCase("a volume is there with other options", withRejectedVolume(VolumeDriver.newBuilder()
                         .addOptions(Label.newBuilder().setKey("o").setValue("addr=b,rw")).build(),
                         "volume data is there with o=addr=a,rw, not o=addr=b,rw: give the new one another name"),

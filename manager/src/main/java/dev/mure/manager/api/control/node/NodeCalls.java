@@ -10,11 +10,13 @@ import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.forecast.NodeForecast;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
@@ -22,6 +24,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.PlannedDeparture;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateNodeResponse;
 import io.grpc.StatusException;
@@ -91,10 +94,11 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
             NodeForecast forecast =
                     forecaster.simulate(canContinue -> NodeForecast.of(state, dryRun.result().response().getId(),
                             dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
+            BindLocator binds = new BindLocator(state);
             PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder()
                     .addAllTasks(forecast.departures()
                             .stream()
-                            .map(departure -> toPlannedDeparture(state, forecast, departure))
+                            .map(departure -> toPlannedDeparture(state, forecast, binds, departure))
                             .sorted(Comparator.comparing(PlannedDeparture::getServiceName)
                                     .thenComparingInt(PlannedDeparture::getSlot))
                             .toList())
@@ -104,15 +108,18 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
         }
 
         private static PlannedDeparture toPlannedDeparture(ClusterState state, NodeForecast forecast,
-                NodeForecast.Departure departure) {
+                BindLocator binds, NodeForecast.Departure departure) {
+            Task task = departure.task();
             return PlannedDeparture.newBuilder()
-                    .setServiceName(state.service(departure.task().getServiceId()).map(Service::getName).orElse(""))
-                    .setSlot(departure.task().getSlot())
-                    .setName(SlotName.of(state, departure.task()))
+                    .addAllPathsLeftBehind(binds.pathsLeftBehind(task, task.getNodeId(), departure.toNodeId()).stream()
+                            .map(path -> ExpandedSpec.expand(state, task, path)).toList())
+                    .setServiceName(state.service(task.getServiceId()).map(Service::getName).orElse(""))
+                    .setSlot(task.getSlot())
+                    .setName(SlotName.of(state, task))
                     .setFate(departure.fate())
                     .setToNodeName(state.node(departure.toNodeId()).map(Node::getName).orElse(""))
                     .setReason(departure.reason())
-                    .setStopsService(forecast.stoppedServiceIds().contains(departure.task().getServiceId()))
+                    .setStopsService(forecast.stoppedServiceIds().contains(task.getServiceId()))
                     .build();
         }
     }

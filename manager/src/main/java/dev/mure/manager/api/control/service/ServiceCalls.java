@@ -1,11 +1,13 @@
 package dev.mure.manager.api.control.service;
 
+import com.google.protobuf.Message;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
+import dev.mure.manager.api.control.HostPathQuery;
 import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ControlRollout;
@@ -38,6 +40,7 @@ import dev.mure.v1.RevisionView;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateServiceRequest;
@@ -59,6 +62,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     private final ServiceWatches watches;
     private final ImageResolver images;
     private final VolumeQuery volumes;
+    private final HostPathQuery paths;
     private final UpdatePlans plans;
 
     /**
@@ -75,6 +79,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
         this.volumes = new VolumeQuery(agents, reads::stale);
+        this.paths = new HostPathQuery(agents, reads::stale);
         this.plans = new UpdatePlans(forecaster, this::update);
     }
 
@@ -87,7 +92,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     false, request.getMessage());
             return request.hasArrival()
                     ? new ImportService(creation, request.getArrival())
-                    : volumes.adopting(creation, List.of(request.getSpec()));
+                    : withExistingData(creation, request.getSpec());
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
@@ -113,7 +118,12 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
     private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
             throws RejectedException, InterruptedException {
-        return volumes.adopting(new UpdateService(request, images.resolve(request)), List.of(request.getSpec()));
+        return withExistingData(new UpdateService(request, images.resolve(request)), request.getSpec());
+    }
+
+    private <R extends Message> Decision<R> withExistingData(Decision<R> decision, ServiceSpec spec)
+            throws InterruptedException {
+        return volumes.adopting(paths.survey(List.of(spec)).inService(decision), List.of(spec));
     }
 
     private static ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {
@@ -166,7 +176,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             return ResultPage.of(state.revisionsOf(service.getId()).stream(),
                     revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
                     revision -> viewWithChanges(state, revision)
-                            .setRevision(revision.toBuilder().clearSentFields().clearFailureHistory())
+                            .setRevision(revision.toBuilder().clearSentFields().clearFailureHistory().clearBindRecord())
                             .setRelease(Releases.of(state, revision))
                             .setCurrent(revision.getNumber() == service.getRevision())
                             .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())

@@ -7,6 +7,7 @@ import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.HostPathQuery;
 import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
@@ -14,11 +15,14 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.object.ImageValidation;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
 import dev.mure.manager.operations.stack.RestrictedDeployment;
 import dev.mure.manager.operations.stack.RollBackStack;
+import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.Decision;
@@ -41,14 +45,18 @@ import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackStep;
 import dev.mure.v1.StackView;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -61,6 +69,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     private final ImageResolver images;
     private final ClusterReads reads;
     private final AgentQueries agents;
+    private final HostPathQuery paths;
 
     /**
      * Creates the handlers.
@@ -76,6 +85,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         this.stateClock = stateClock;
         this.reads = reads;
         this.agents = agents;
+        this.paths = new HostPathQuery(agents, reads::stale);
         this.images = new ImageResolver(reads, agents);
     }
 
@@ -88,8 +98,8 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getPlanStackMethod(),
                 request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
         methods.unary(ControlGrpc.getCheckHostPathsMethod(),
-                request -> new HostPathQuery(agents, reads.stale()).run(request.getChecksList()));
-        methods.write(ControlGrpc.getRollBackStackMethod(), request -> rollback(request, Caller.current()));
+                request -> paths.run(request.getChecksList()));
+        methods.write(ControlGrpc.getRollBackStackMethod(), this::rollbackWithPaths);
         methods.unary(ControlGrpc.getPlanStackRollbackMethod(), request -> planRollback(request.getRollback()));
         methods.read(ControlGrpc.getListStackDeploymentsMethod(),
                 (request, state) -> new StackViews(state, stateClock.getAsLong()).history(request.getStack()));
@@ -108,22 +118,63 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
         if (!caller.isDeployer()) {
-            return adoptingVolumes(new DeployStack(request, resolveImages(request), ids, caller.describe()),
+            return withExistingData(new DeployStack(request, resolveImages(request), ids, caller.describe()),
                     request.getStack());
         }
         RestrictedDeployment restricted = new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
         restricted.check(state);
-        return adoptingVolumes(restricted.with(resolveImages(request)), request.getStack());
+        return withExistingData(restricted.with(resolveImages(request)), request.getStack());
     }
 
-    private Decision<DeployStackResponse> adoptingVolumes(Decision<DeployStackResponse> deployment, StackSpec stack)
+    private Decision<DeployStackResponse> withExistingData(Decision<DeployStackResponse> deployment, StackSpec stack)
             throws InterruptedException {
         List<ServiceSpec> specs = new ArrayList<>();
         for (StackService service : stack.getServicesList()) {
             specs.add(service.getSpec().toBuilder().clearLabels()
                     .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack.getName())).build());
         }
-        return new VolumeQuery(agents, reads::stale).adopting(deployment, specs);
+        return new VolumeQuery(agents, reads::stale).adopting(withPaths(deployment, stack), specs);
+    }
+
+    /** Also surveys the services that the deployment may remove, because its rollback would create them again. */
+    private Decision<DeployStackResponse> withPaths(Decision<DeployStackResponse> deployment, StackSpec stack)
+            throws InterruptedException {
+        Map<String, ServiceSpec> specs = memberSpecs(reads.stale(), stack.getName());
+        stack.getServicesList().forEach(service -> specs.put(service.getSpec().getName(), service.getSpec()));
+        return paths.survey(List.copyOf(specs.values())).inStack(stack.getName(),
+                deployment);
+    }
+
+    /** A dry run shows which services the rollback brings back. */
+    private Decision<RollBackStackResponse> rollbackWithPaths(RollBackStackRequest request)
+            throws InterruptedException {
+        Decision<RollBackStackResponse> rollback = rollback(request, Caller.current());
+        ClusterState state = reads.stale();
+        long now = stateClock.getAsLong();
+        ClusterState after;
+        try {
+            after = NextState.of(state, rollback.decide(state, now).mutations(), now);
+        } catch (RejectedException e) {
+            return rollback; // Left to the decision, whose state may be newer.
+        }
+        Map<String, ServiceSpec> specs = memberSpecs(after, request.getStack());
+        StackRollout rollout = after.objectNamed(NamedObject.KindCase.STACK, request.getStack())
+                .orElseGet(NamedObject::getDefaultInstance).getStack().getRollout();
+        for (StackStep step : rollout.getStepsList()) {
+            ServiceVersion target = StackStates.isRollback(rollout) ? step.getBefore() : step.getNext();
+            if (target.hasSpec()) {
+                specs.put(step.getServiceName(), target.getSpec());
+            }
+        }
+        return paths.survey(List.copyOf(specs.values())).inStack(request.getStack(),
+                rollback);
+    }
+
+    private static Map<String, ServiceSpec> memberSpecs(ClusterState state, String stack) {
+        Map<String, ServiceSpec> specs = new TreeMap<>();
+        ServiceViews views = new ServiceViews(state);
+        StackMembers.services(state, stack).forEach(service -> specs.put(service.getName(), views.spec(service)));
+        return specs;
     }
 
     private Decision<RollBackStackResponse> rollback(RollBackStackRequest request, Caller caller) {

@@ -1,0 +1,101 @@
+package dev.mure.agent.session;
+
+import dev.mure.features.ProtoTime;
+import dev.mure.v1.PathCopy;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+
+/** Reports what the host has at the source of a bind mount. It reads only metadata. */
+final class PathInspector {
+
+    private static final int MAX_ENTRIES = 10_000;
+    /** Entries that a fresh checkout or file system has in a directory without data. */
+    private static final Set<String> PLACEHOLDERS = Set.of(".gitkeep", ".gitignore", ".keep", "lost+found");
+    private static final Set<String> NETWORK_FILE_SYSTEMS =
+            Set.of("nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.ceph-fuse",
+                    "fuse.glusterfs", "fuse.sshfs", "lustre", "beegfs", "gpfs", "ocfs2", "gfs2");
+
+    private PathInspector() {}
+
+    /** Inspects the paths, and spends about half of the timeout at most on large directories. */
+    static List<PathCopy> inspect(List<String> paths, Duration timeout) {
+        List<PathCopy> copies = new ArrayList<>();
+        for (String path : paths) {
+            copies.add(inspect(path, System.nanoTime() + timeout.toNanos() / 2 / paths.size()));
+        }
+        return copies;
+    }
+
+    private static PathCopy inspect(String name, long deadlineNanos) {
+        PathCopy.Builder copy = PathCopy.newBuilder().setPath(name);
+        try {
+            Path path = Path.of(name);
+            BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+            copy.setKind(attributes.isOther() ? PathCopy.Kind.SPECIAL : PathCopy.Kind.EMPTY);
+            if (attributes.isDirectory()) {
+                // The root is no service's data, and leads to every other file system.
+                boolean complete = path.getNameCount() > 0 && scan(path, copy, deadlineNanos);
+                if (!complete && copy.getKind() == PathCopy.Kind.EMPTY) {
+                    copy.clearKind();
+                }
+            } else if (attributes.isRegularFile() && attributes.size() > 0) {
+                addFile(copy, attributes);
+            }
+            return copy.setShared(NETWORK_FILE_SYSTEMS.contains(Files.getFileStore(path).type())).build();
+        } catch (NoSuchFileException e) {
+            return copy.setKind(PathCopy.Kind.MISSING).build();
+        } catch (IOException | InvalidPathException e) {
+            return copy.build(); // The engine may have more permissions, or a locale that can encode the path.
+        }
+    }
+
+    /** Visits a tree breadth first, without following links. Returns false if it may have missed a file. */
+    private static boolean scan(Path root, PathCopy.Builder copy, long deadlineNanos) {
+        Deque<Path> directories = new ArrayDeque<>(List.of(root));
+        boolean complete = true;
+        int visited = 0;
+        while (!directories.isEmpty()) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directories.remove(),
+                    entry -> !PLACEHOLDERS.contains(String.valueOf(entry.getFileName())))) {
+                for (Path entry : entries) {
+                    BasicFileAttributes attributes =
+                            Files.readAttributes(entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+                    if (attributes.isDirectory()) {
+                        directories.add(entry);
+                    } else if (!attributes.isOther()) {
+                        addFile(copy, attributes);
+                    }
+                    if (++visited == MAX_ENTRIES || System.nanoTime() - deadlineNanos > 0) {
+                        return false;
+                    }
+                }
+            } catch (IOException | DirectoryIteratorException e) {
+                complete = false;
+            }
+        }
+        return complete;
+    }
+
+    /** Clamps the time, because a file may carry any date. */
+    private static void addFile(PathCopy.Builder copy, BasicFileAttributes file) {
+        long millis = Math.min(file.lastModifiedTime().toMillis(), System.currentTimeMillis());
+        copy.setKind(PathCopy.Kind.CONTENT);
+        if (millis > ProtoTime.toInstant(copy.getChangedAt()).toEpochMilli()) {
+            copy.setChangedAt(ProtoTime.toTimestamp(Instant.ofEpochMilli(millis)));
+        }
+    }
+}

@@ -1,0 +1,372 @@
+package dev.mure.manager.planning.storage;
+
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.state.events.BindRecords;
+import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.placement.Constraints;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.PathUse;
+import dev.mure.v1.Placement;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rates nodes by the data of a task's bind mounts. Unlike a volume, a path only attracts a task, because it may be on
+ * storage that all nodes share. In order, a task prefers:
+ *
+ * <ol>
+ * <li>the node on which its slot last started with its writable paths;
+ * <li>if no other slot has a task, the node with content in them: where another service uses it, or else where it
+ * changed last;
+ * <li>a node that has all of its paths.
+ * </ol>
+ *
+ * <p>An instance serves one snapshot of the state.
+ */
+public final class BindLocator {
+
+    /** Long enough for a reboot, or an upgrade of the container engine. */
+    private static final long RETURN_TIMEOUT_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    /**
+     * A node's rating for one task. Higher values are better.
+     *
+     * @param ownPaths the number of paths that the slot last used there
+     * @param hint a weak preference, which yields to failures on the node
+     */
+    public record Affinity(int ownPaths, Content content, int hint) {
+        public static final Affinity NONE = new Affinity(0, Content.NONE, 0);
+
+        /** Compares all but the hint. */
+        public int compareData(Affinity other) {
+            return ownPaths == other.ownPaths ? content.compareTo(other.content) : ownPaths - other.ownPaths;
+        }
+    }
+
+    /** The content of a task's writable paths on one node. */
+    public record Content(int weight, boolean inUse, long changedMillis) implements Comparable<Content> {
+        static final Content NONE = new Content(0, false, 0);
+
+        @Override
+        public int compareTo(Content other) {
+            if (weight != other.weight) {
+                return Integer.compare(weight, other.weight);
+            }
+            return inUse == other.inUse
+                    ? Long.compare(changedMillis, other.changedMillis)
+                    : Boolean.compare(inUse, other.inUse);
+        }
+    }
+
+    /** Rates nodes for one task. */
+    public interface Rating {
+        /** Rates a node that has the given number of the service's other tasks. */
+        Affinity of(String nodeId, int serviceTasks);
+    }
+
+    /** A node that a task waits for, and the state time at which it stops waiting. */
+    public record AwaitedNode(Node node, long untilMillis) {}
+
+    private record Location(String path, String nodeId) {}
+
+    private record SlotPath(int slot, String path) {}
+
+    /** A service that mounts a path on a node, or has written to it there. */
+    private record User(String serviceId, boolean writes, boolean hasWritten) {}
+
+    private record RevisionId(String serviceId, long number) {}
+
+    private final ClusterState state;
+    private final Map<RevisionId, Optional<Mounts>> mountsByRevision = new HashMap<>();
+    /** Built on first use, because it visits every service. */
+    private @Nullable Map<Location, Set<User>> users;
+
+    public BindLocator(ClusterState state) {
+        this.state = state;
+    }
+
+    /**
+     * Returns the rating of nodes for a pending task.
+     *
+     * @param liveTasks supplies the number of the service's live tasks, including those that were just placed
+     */
+    public Rating rate(Task task, IntSupplier liveTasks) {
+        Mounts mounts = mountsOf(task).orElse(null);
+        if (mounts == null) {
+            return (_, _) -> Affinity.NONE;
+        }
+        Collection<String> ownNodes = ownNodes(task).values();
+        boolean alone = liveTasks.getAsInt() <= state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+                .filter(other -> TaskStates.isLive(other) && !EffectiveTaskState.isUnassigned(other)).count();
+        return (node, serviceTasks) -> new Affinity(Collections.frequency(ownNodes, node),
+                alone ? mounts.contentOn(node) : Content.NONE, mounts.hint(node, serviceTasks, alone));
+    }
+
+    /** Lets the services that share the task's paths follow a placement that is not in the state yet. */
+    public void recordPlacement(Task task, String nodeId) {
+        mountsOf(task).ifPresent(mounts -> addUser(users(), task.getServiceId(), mounts.spec, Set.of(nodeId)));
+    }
+
+    /** Returns the nodes with the best content for a spec's writable paths; empty if none is known to have any. */
+    public Set<String> nodesWithData(Service service, TaskSpec spec) {
+        return BindSources.writable(spec).isEmpty() ? Set.of() : new Mounts(service, spec).bestNodes();
+    }
+
+    /**
+     * Returns a filter for the nodes that suit the bind mounts of a slot, whose service need not exist yet. A path that
+     * all nodes lack excludes none of them.
+     */
+    public Predicate<String> suitableNodes(Service service, TaskSpec spec, int slot) {
+        if (BindSources.all(spec).isEmpty()) {
+            return _ -> true;
+        }
+        Mounts mounts = new Mounts(service, spec);
+        for (String path : mounts.data) {
+            String recorded = mounts.recordedNodes.get(new SlotPath(slot, path));
+            if (recorded != null) {
+                return recorded::equals;
+            }
+        }
+        Set<String> best = slot == 1 ? mounts.bestNodes() : Set.of();
+        List<String> available =
+                mounts.required.stream().filter(path -> !mounts.copies.holders(path).isEmpty()).toList();
+        return node -> (best.isEmpty() || best.contains(node))
+                && available.stream().noneMatch(path -> mounts.copies.is(node, path, PathCopy.Kind.MISSING));
+    }
+
+    /** Returns the node that has the slot's own data, or most of it. */
+    public Optional<String> ownNode(Task task) {
+        Collection<String> nodes = ownNodes(task).values();
+        return nodes.stream().max(Comparator.comparingInt(node -> Collections.frequency(nodes, node)));
+    }
+
+    public boolean isOnOwnNode(Task task) {
+        return ownNode(task).filter(task.getNodeId()::equals).isPresent();
+    }
+
+    /** Returns the node with the slot's data if a pending task waits for it, because it is expected back soon. */
+    public Optional<AwaitedNode> awaitedNode(Task task, long nowMillis) {
+        Node node = ownNode(task).flatMap(state::node).filter(BindLocator::isExpectedBack).orElse(null);
+        if (node == null) {
+            return Optional.empty();
+        }
+        Mounts mounts = mountsOf(task).orElseThrow();
+        Placement placement = mounts.spec.getPlacement();
+        if (placement.getVolumesElsewhere() || !Constraints.areMet(placement, node)
+                || mounts.data.stream().allMatch(path -> mounts.copies.isShared(node.getId(), path))) {
+            return Optional.empty();
+        }
+        long since = task.getStatus().getClockMillis();
+        if (node.getState() == NodeState.NODE_STATE_DOWN) {
+            since = Math.min(since, node.getSession().getLostClockMillis());
+        }
+        long until = since + RETURN_TIMEOUT_MILLIS;
+        return nowMillis < until ? Optional.of(new AwaitedNode(node, until)) : Optional.empty();
+    }
+
+    /** True if the node announced a shutdown, or accepts no tasks although it is active and not down. */
+    private static boolean isExpectedBack(Node node) {
+        if (node.getAvailability() != Node.Availability.ACTIVE || NodeConditions.hasDiskFault(node)) {
+            return false;
+        }
+        return NodeConditions.isShuttingDown(node)
+                || (node.getState() != NodeState.NODE_STATE_DOWN && NodeUnavailability.of(node).isPresent());
+    }
+
+    /** Returns the sources, unexpanded, whose data ties the task to a node. */
+    public List<String> dataPaths(Task task) {
+        return mountsOf(task).map(mounts -> mounts.data).orElse(List.of());
+    }
+
+    /** Returns the {@link #dataPaths} whose data a task on another node would not see. */
+    public List<String> pathsLeftBehind(Task task, String fromNodeId, String toNodeId) {
+        return mountsOf(task).map(mounts -> mounts.data.stream()
+                .filter(path -> !mounts.copies.isShared(fromNodeId, path) || !mounts.copies.isShared(toNodeId, path))
+                .toList()).orElse(List.of());
+    }
+
+    /** True if the task's program may have written. Older agents indicate that only by an exit code. */
+    static boolean hasStarted(Task task) {
+        TaskStatus status = task.getStatus();
+        return TaskStates.isRunning(task) || status.getState() == TaskState.TASK_STATE_COMPLETE
+                || status.getRunningClockMillis() > 0 || status.getContainer().getStarted()
+                || status.getContainer().getExitCode() != 0;
+    }
+
+    /** Returns the node of the slot's data by path. Until the record names the slot, the slot's tasks decide. */
+    private Map<String, String> ownNodes(Task task) {
+        Mounts mounts = mountsOf(task).orElse(null);
+        if (mounts == null) {
+            return Map.of();
+        }
+        Map<String, String> nodes = new TreeMap<>();
+        for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
+            if (hasStarted(other) || EffectiveTaskState.mayBeRunning(state, other)) {
+                dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
+            }
+        }
+        nodes.keySet().retainAll(mounts.data);
+        for (String path : mounts.data) {
+            String recorded = mounts.recordedNodes.get(new SlotPath(task.getSlot(), path));
+            if (recorded != null) {
+                nodes.put(path, recorded);
+            }
+        }
+        return nodes;
+    }
+
+    /** Empty if the task has no paths, or no choice of nodes. A one-off task uses the record of its origin. */
+    private Optional<Mounts> mountsOf(Task task) {
+        if (!task.getOnlyNodeId().isEmpty()) {
+            return Optional.empty();
+        }
+        return mountsByRevision.computeIfAbsent(new RevisionId(task.getServiceId(), task.getRevision()),
+                id -> state.revision(id.serviceId, id.number).map(Revision::getTask)
+                        .filter(spec -> !BindSources.all(spec).isEmpty())
+                        .flatMap(spec -> state.service(id.serviceId).map(service -> new Mounts(
+                                state.service(service.getOneOff().getServiceId()).orElse(service), spec))));
+    }
+
+    private Map<Location, Set<User>> users() {
+        if (users != null) {
+            return users;
+        }
+        Map<Location, Set<User>> index = new HashMap<>();
+        for (Service service : state.services()) {
+            String id = service.getId();
+            if (!service.hasGlobal()) {
+                state.currentRevision(service).ifPresent(
+                        revision -> addUser(index, id, revision.getTask(), state.liveTasksByNode(id).keySet()));
+            }
+            for (PathUse use : BindRecords.of(state, id).getUsesList()) {
+                index.computeIfAbsent(new Location(use.getPath(), use.getNodeId()), _ -> new HashSet<>())
+                        .add(new User(id, true, true));
+            }
+        }
+        users = index;
+        return index;
+    }
+
+    private static void addUser(Map<Location, Set<User>> index, String serviceId, TaskSpec spec, Set<String> nodeIds) {
+        List<String> writable = BindSources.writable(spec);
+        for (String path : BindSources.all(spec)) {
+            for (String nodeId : nodeIds) {
+                index.computeIfAbsent(new Location(path, nodeId), _ -> new HashSet<>())
+                        .add(new User(serviceId, writable.contains(path), false));
+            }
+        }
+    }
+
+    /** The bind mounts of one spec, indexed because thousands of tasks may rate hundreds of nodes. */
+    private final class Mounts {
+        final TaskSpec spec;
+        final PathCopies copies;
+        final List<String> data;
+        final Map<SlotPath, String> recordedNodes = new HashMap<>();
+        private final String serviceId;
+        private final List<String> all;
+        private final List<String> required;
+        private final List<String> emptySomewhere;
+
+        Mounts(Service service, TaskSpec spec) {
+            this.serviceId = service.getId();
+            this.spec = spec;
+            this.copies = PathCopies.of(state, service);
+            this.data = copies.dataPaths(spec);
+            this.all = BindSources.all(spec);
+            this.required = BindSources.required(spec);
+            this.emptySomewhere = all.stream().filter(path -> copies.isAnywhere(path, PathCopy.Kind.EMPTY)
+                    || (!required.contains(path) && copies.isAnywhere(path, PathCopy.Kind.MISSING))).toList();
+            for (PathUse use : BindRecords.of(state, serviceId).getUsesList()) {
+                use.getSlotsList()
+                        .forEach(slot -> recordedNodes.put(new SlotPath(slot, use.getPath()), use.getNodeId()));
+            }
+        }
+
+        Content contentOn(String nodeId) {
+            int weight = 0;
+            boolean inUse = false;
+            long changedMillis = 0;
+            for (String path : data) {
+                Optional<PathCopy> copy = copies.on(nodeId, path);
+                weight += copy.map(PathCopies::weight).orElse(0);
+                inUse |= otherUsers(nodeId, path).anyMatch(User::hasWritten);
+                if (copy.isPresent() && !copy.get().getShared()) {
+                    changedMillis = Math.max(changedMillis, Timestamps.toMillis(copy.get().getChangedAt()));
+                }
+            }
+            return new Content(weight, inUse, changedMillis);
+        }
+
+        /** Avoids a missing path. Favours content that no replica uses yet, and a service that shares a path. */
+        int hint(String nodeId, int serviceTasks, boolean alone) {
+            for (String path : required) {
+                if (copies.is(nodeId, path, PathCopy.Kind.MISSING)) {
+                    return -1;
+                }
+            }
+            int hint = 0;
+            for (String path : all) {
+                if (serviceTasks == 0 && emptySomewhere.contains(path)
+                        && copies.is(nodeId, path, PathCopy.Kind.CONTENT)) {
+                    hint++;
+                }
+                if (alone && otherUsers(nodeId, path).anyMatch(user -> user.writes || data.contains(path))) {
+                    hint++;
+                }
+            }
+            return hint;
+        }
+
+        Set<String> bestNodes() {
+            Constraints constraints = Constraints.of(spec.getPlacement());
+            NavigableMap<Content, Set<String>> byContent = new TreeMap<>();
+            for (Node node : state.nodes()) {
+                if (constraints.isMetBy(node)) {
+                    byContent.computeIfAbsent(contentOn(node.getId()), _ -> new TreeSet<>()).add(node.getId());
+                }
+            }
+            byContent.remove(Content.NONE);
+            return byContent.isEmpty() ? Set.of() : byContent.lastEntry().getValue();
+        }
+
+        /** Returns the other services whose data at the path a task would share only on this node. */
+        private Stream<User> otherUsers(String nodeId, String path) {
+            if (TaskTemplate.isTemplated(path) || copies.isShared(nodeId, path)
+                    || copies.is(nodeId, path, PathCopy.Kind.SPECIAL)) {
+                return Stream.empty();
+            }
+            return users().getOrDefault(new Location(path, nodeId), Set.of()).stream()
+                    .filter(user -> !user.serviceId.equals(serviceId));
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.state.events.BindRecords;
+import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.PathSurvey;
+import dev.mure.v1.Service;
+import dev.mure.v1.TaskSpec;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Indexes what the nodes reported about the sources of bind mounts. */
+public final class PathCopies {
+
+    private final Map<String, Map<String, PathCopy>> byPathAndNode = new HashMap<>();
+
+    public PathCopies(List<PathCopy> copies) {
+        for (PathCopy copy : copies) {
+            byPathAndNode.computeIfAbsent(copy.getPath(), _ -> new TreeMap<>()).put(copy.getNodeId(), copy);
+        }
+    }
+
+    /** Combines the surveys of the service and of its stack. The newer one takes precedence. */
+    public static PathCopies of(ClusterState state, Service service) {
+        PathSurvey own = BindRecords.of(state, service.getId()).getSurvey();
+        PathSurvey ofStack = StackLabel.stackOf(service.getLabelsList())
+                .flatMap(name -> state.objectNamed(NamedObject.KindCase.STACK, name))
+                .map(stack -> stack.getStack().getPathSurvey()).orElseGet(PathSurvey::getDefaultInstance);
+        return new PathCopies(Stream.of(ofStack, own).sorted(Comparator.comparingLong(PathSurvey::getClockMillis))
+                .flatMap(survey -> survey.getCopiesList().stream()).toList());
+    }
+
+    /** Returns the responses for a path, ordered by node id. */
+    public Collection<PathCopy> at(String path) {
+        return byPathAndNode.getOrDefault(path, Map.of()).values();
+    }
+
+    /** Returns a node's response; empty if it gave none. */
+    public Optional<PathCopy> on(String nodeId, String path) {
+        return Optional.ofNullable(byPathAndNode.getOrDefault(path, Map.of()).get(nodeId));
+    }
+
+    public boolean is(String nodeId, String path, PathCopy.Kind kind) {
+        return on(nodeId, path).filter(copy -> copy.getKind() == kind).isPresent();
+    }
+
+    /** Returns the ids of the nodes that may have content at the path or, if none does, of those where it exists. */
+    public List<String> holders(String path) {
+        boolean hasContent = at(path).stream().anyMatch(copy -> weight(copy) > 0);
+        return at(path).stream().filter(copy -> hasContent ? weight(copy) > 0 : copy.getKind() != PathCopy.Kind.MISSING)
+                .map(PathCopy::getNodeId).toList();
+    }
+
+    boolean isAnywhere(String path, PathCopy.Kind kind) {
+        return at(path).stream().anyMatch(copy -> copy.getKind() == kind);
+    }
+
+    boolean isShared(String nodeId, String path) {
+        return on(nodeId, path).filter(PathCopy::getShared).isPresent();
+    }
+
+    /** Returns the spec's writable sources, except sockets and devices. */
+    public List<String> dataPaths(TaskSpec spec) {
+        return BindSources.writable(spec).stream().filter(path -> !isAnywhere(path, PathCopy.Kind.SPECIAL)).toList();
+    }
+
+    /** A copy that could not be inspected may have content, so it ranks above an empty one. */
+    static int weight(PathCopy copy) {
+        return switch (copy.getKind()) {
+            case CONTENT -> 2;
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> 1;
+            case MISSING, EMPTY, SPECIAL -> 0;
+        };
+    }
+}

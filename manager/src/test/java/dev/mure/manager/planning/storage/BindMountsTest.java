@@ -1,0 +1,300 @@
+package dev.mure.manager.planning.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.state.events.BindRecords;
+import dev.mure.v1.BindRecord;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.FailureKind;
+import dev.mure.v1.HostCondition;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.ObserveTask;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.Placement;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.Urgency;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the placement of tasks with bind mounts, and what users are told about it. */
+class BindMountsTest {
+
+    private static final String PATH = "/srv/db";
+
+    private static UnaryOperator<TaskSpec.Builder> mounting(String path, boolean readOnly) {
+        return spec -> spec.setContainer(spec.getContainer().toBuilder().addMounts(
+                Mount.newBuilder().setType(Mount.Type.BIND).setSource(path).setTarget(path).setReadOnly(readOnly)));
+    }
+
+    private static UnaryOperator<TaskSpec.Builder> constrainedTo(String node) {
+        return spec -> spec.setPlacement(Placement.newBuilder().addConstraints("node.hostname==" + node));
+    }
+
+    /** Returns three nodes and a service without replicas. Any other task would go to n1, and last to n3. */
+    private static Scenario idle(String path) {
+        Scenario web = Scenario.nodes(3).create("v1", 0).update(mounting(path, false));
+        return web.commit(otherService("load", constrainedTo("n3"))).settle();
+    }
+
+    private static Mutation.Builder[] otherService(String name, UnaryOperator<TaskSpec.Builder> spec) {
+        return new Mutation.Builder[]{
+            Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId(name).setNumber(1)
+                    .setTask(
+                            spec.apply(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage("v1"))))),
+            Mutation.newBuilder().setPutService(Service.newBuilder().setId(name).setName(name).setRevision(1)
+                    .setReplicated(ReplicatedMode.newBuilder().setReplicas(1)))};
+    }
+
+    private static Scenario startOnN3(Scenario web) {
+        return web.availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE).scale(1)
+                .settleFor(10_000).availability("n1", Node.Availability.ACTIVE)
+                .availability("n2", Node.Availability.ACTIVE);
+    }
+
+    /** Stores one response per node: a kind, {@code nfs}, or the second at which the content changed. */
+    private static Scenario surveyed(Scenario web, String responses) {
+        BindRecord.Builder record = BindRecords.of(web.state(), "web").toBuilder().clearSurvey();
+        int node = 0;
+        for (String response : responses.split(" ", -1)) {
+            PathCopy.Builder copy = record.getSurveyBuilder().addCopiesBuilder().setPath(PATH).setNodeId("n" + ++node)
+                    .setKind(PathCopy.Kind.CONTENT).setShared(response.equals("nfs"));
+            if (Character.isDigit(response.charAt(0))) {
+                copy.setChangedAt(Timestamps.fromSeconds(Long.parseLong(response)));
+            } else if (!copy.getShared()) {
+                copy.setKind(PathCopy.Kind.valueOf(response));
+            }
+        }
+        BindRecords.store(web.state(), "web", record.build())
+                .forEach(revision -> web.commit(Mutation.newBuilder().setPutRevision(revision)));
+        return web;
+    }
+
+    private static Scenario reject(Scenario web, String path) {
+        Task task = web.newest(1);
+        return web.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId())
+                .setNodeId(task.getNodeId())
+                .setSessionId(web.state().node(task.getNodeId()).orElseThrow().getSession().getId())
+                .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
+                        .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
+                        .setError(
+                                "invalid mount config for type \"bind\": bind source path does not exist: " + path))));
+    }
+
+    private static List<Explanation> explain(Scenario web) {
+        return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).of(web.service());
+    }
+
+    private static String settledPlacement(Scenario web) {
+        return web.settleFor(20_000).placement();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STOP_FIRST", "START_FIRST", "AUTO"})
+    void staysThroughUpdatesRollbacksAndScalingWithoutAnyTaskHistory(UpdateConfig.Order order) {
+        Scenario web = startOnN3(idle(PATH)).updatePolicy(policy -> policy.setOrder(order))
+                .updateCluster(cluster -> cluster.setTaskHistoryLimit(0));
+        surveyed(web, "9 EMPTY 1");
+
+        assertThat(settledPlacement(web.update("v2"))).isEqualTo("1@n3");
+        assertThat(settledPlacement(web.leaderChange().rollback())).isEqualTo("1@n3");
+        web.scale(0).settle();
+        for (int i = 3; i < 20; i++) {
+            web.update("v" + i);
+        }
+        assertThat(
+                RunData.locate(web.state(), web.service(), mounting(PATH, false).apply(TaskSpec.newBuilder()).build())
+                        .nodeId())
+                .isEqualTo("n3");
+        assertThat(settledPlacement(web.scale(1))).isEqualTo("1@n3");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void aRollbackReturnsToAPathThatAnUpdateHadRemoved() {
+        Scenario web =
+                startOnN3(idle(PATH)).update(spec -> spec.setContainer(spec.getContainer().toBuilder().clearMounts()));
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n1");
+        assertThat(settledPlacement(web.rollbackTo(2))).isEqualTo("1@n3");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FAILURE_KIND_APPLICATION", "FAILURE_KIND_INFRASTRUCTURE"})
+    void staysThroughACrashLoop(FailureKind kind) {
+        Scenario web = startOnN3(idle(PATH));
+        for (int i = 0; i < 8; i++) {
+            web.fail(1, TaskState.TASK_STATE_FAILED, kind);
+            assertThat(web.placement()).isEqualTo("1@n3");
+            assertThat(explain(web).toString()).doesNotContain("avoided");
+        }
+    }
+
+    @Test
+    void aJobRunsWhereItRanBefore() {
+        Scenario job = Scenario.nodes(2).createJob("v1", 1, 1, RestartPolicy.Condition.NONE)
+                .update(mounting(PATH, false)).settle();
+        String node = job.newest(1).getNodeId();
+
+        job.observe(1, TaskState.TASK_STATE_COMPLETE).commit(otherService("load", constrainedTo(node))).update("v2");
+
+        assertThat(settledPlacement(job)).isEqualTo("1@" + node);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/var/run/docker.sock, n1", "/home/me/agent.sock, n1", "/dev/dri, n1", "/etc/localtime, n1",
+        "/proc, n1", "/, n1",
+        "/etc/gitea/, n3", "/srv/acme.json, n3", "/tmp/project/data, n3", "/device-data, n3",
+        "/srv/{{.Task.Slot}}, n3"})
+    void onlyDataTiesATaskToItsNode(String path, String node) {
+        assertThat(settledPlacement(startOnN3(idle(path)).update("v2"))).isEqualTo("1@" + node);
+    }
+
+    @Test
+    void aSocketIsNoDataWhateverItsName() {
+        assertThat(settledPlacement(startOnN3(surveyed(idle(PATH), "SPECIAL SPECIAL SPECIAL")).update("v2")))
+                .isEqualTo("1@n1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MISSING MISSING EMPTY, 1, 1@n3", "EMPTY EMPTY 5, 1, 1@n3", "5 6 7, 1, 1@n3", "5 7 6, 1, 1@n2",
+        "EMPTY MISSING KIND_UNSPECIFIED, 1, 1@n3", "nfs nfs nfs, 1, 1@n1", "EMPTY 5 6, 2, 1@n3 2@n2",
+        "EMPTY EMPTY 5, 3, 1@n3 2@n1 3@n2", "MISSING MISSING 5, 2, 1@n3 2@n3"})
+    void firstTasksPreferTheNodesThatHaveThePath(String responses, int replicas, String placement) {
+        Scenario web = surveyed(idle(PATH), responses).scale(replicas);
+
+        assertThat(settledPlacement(web)).isEqualTo(placement);
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void aFailedFirstAttemptDoesNotLeadToAnEmptyDirectory() {
+        Scenario web = surveyed(idle(PATH), "EMPTY EMPTY 5").scale(1)
+                .fail(1, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n3");
+    }
+
+    @Test
+    void aFirstTaskThatCannotReachTheContentIsNoted() {
+        Scenario web = startOnN3(surveyed(idle(PATH), "5 EMPTY EMPTY"));
+
+        assertThat(explain(web)).singleElement().extracting(Explanation::getSummary)
+                .isEqualTo("web.1 started on n3, but /srv/db on n1 did not move with it");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void servicesThatShareAPathStartOnOneNode(boolean firstOnlyReads) {
+        Scenario cluster = Scenario.nodes(3).commit(
+                Stream.of(otherService("a", mounting(PATH, firstOnlyReads)), otherService("b", mounting(PATH, false)))
+                        .flatMap(Stream::of).toArray(Mutation.Builder[]::new));
+        cluster.settle().commit(otherService("c", mounting(PATH, true)));
+
+        assertThat(cluster.state().tasks()).extracting(Task::getNodeId).containsExactly("n1", "n1", "n1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"drain", "death", "disk"})
+    void movesWithANoteAndNeverReturnsToTheStaleCopyByItself(String event) {
+        Scenario web = startOnN3(idle(PATH));
+        switch (event) {
+            case "drain" -> web.availability("n3", Node.Availability.DRAIN);
+            case "death" -> web.nodeDown("n3");
+            default -> web.reportConditions("n3", HostCondition.newBuilder()
+                    .setDiskFault(HostCondition.DiskFault.getDefaultInstance()).build()).update("v2");
+        }
+        assertThat(settledPlacement(web)).isEqualTo("1@n1");
+
+        web.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").settle();
+        assertThat(settledPlacement(surveyed(web, "1 EMPTY 5").update("v3"))).isEqualTo("1@n1");
+        assertThat(explain(web)).singleElement()
+                .extracting(Explanation::getUrgency, Explanation::getSummary, Explanation::getCommand)
+                .containsExactly(Urgency.URGENCY_NOTE, "web.1 started on n1, but /srv/db on n3 did not move with it",
+                        "mure service update --constraint-add node.hostname==n3 web");
+
+        assertThat(settledPlacement(web.update(constrainedTo("n3")))).isEqualTo("1@n3");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void aForcedUpdateOrAWeekEndsTheNote() {
+        Scenario web = startOnN3(idle(PATH)).availability("n3", Node.Availability.DRAIN).settle();
+        assertThat(explain(web).getFirst().getCommand()).startsWith("mure node update --availability active n3 && ");
+        assertThat(explain(web.update(spec -> spec.setForceUpdate(1)).settleFor(20_000))).isEmpty();
+
+        assertThat(explain(web.availability("n1", Node.Availability.DRAIN).settle())).hasSize(1);
+        assertThat(explain(web.advance(TimeUnit.DAYS.toMillis(7)))).isEmpty();
+    }
+
+    @Test
+    void waitsForARebootButNotForever() {
+        Scenario web =
+                startOnN3(idle(PATH)).reportShutdown("n3", true).observe(1, TaskState.TASK_STATE_FAILED).nodeDown("n3");
+        assertThat(settledPlacement(web.advance(200_000).leaderChange())).isEqualTo("1@");
+        assertThat(explain(web).getFirst().getSummary())
+                .startsWith("waiting for n3, which has the data of its bind mounts");
+        assertThat(settledPlacement(web.reportShutdown("n3", false))).isEqualTo("1@n3");
+
+        web.reportShutdown("n3", true).nodeDown("n3").advance(300_000);
+        assertThat(settledPlacement(web)).isEqualTo("1@n1");
+    }
+
+    @Test
+    void aPathOnNfsNeedsNeitherAWaitNorANote() {
+        Scenario web = startOnN3(surveyed(idle(PATH), "nfs nfs nfs")).reportShutdown("n3", true).nodeDown("n3");
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n1");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void rejectionsAreNoProblemOnceTheSlotRuns() {
+        Scenario web = idle("/etc/localtime").update(mounting(PATH, false)).scale(1);
+        reject(reject(web, PATH).advance(5_000), PATH);
+        assertThat(explain(web).getFirst().toString()).contains("the node that has the data of /srv/db")
+                .doesNotContain("mkdir", "localtime");
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n3");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void theAdviceForAMissingPathLeadsToTheData() {
+        Scenario web = reject(surveyed(idle(PATH), "MISSING EMPTY 5").update(constrainedTo("n1")).scale(1), PATH);
+
+        assertThat(explain(web).getFirst().getCommand())
+                .isEqualTo(
+                        "mure service update --constraint-rm node.hostname==n1 --constraint-add node.hostname==n3 web");
+    }
+
+    @Test
+    void aPathThatHasVanishedDoesNotLeadToAnotherCopy() {
+        Scenario web = surveyed(startOnN3(idle(PATH)), "1 EMPTY MISSING").observe(1, TaskState.TASK_STATE_FAILED);
+
+        assertThat(reject(web, PATH).advance(30_000).placement()).isEqualTo("1@n3");
+        assertThat(explain(web).getFirst().getStep()).contains("restore it there");
+        assertThat(explain(web).getFirst().getCommand()).isEmpty();
+    }
+}

@@ -1,0 +1,159 @@
+package dev.mure.manager.simulator;
+
+import dev.mure.manager.api.control.node.UpdateNode;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.RollbackService;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.SurveyedPaths;
+import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Node;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateServiceRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates services with writable bind mounts, under the invariant of {@link SimulatedDirectory}. {@code
+ * -Dmure.sim.binds=N} sets the number of histories, and {@code -Dmure.seed=N} the seed of the first. {@code
+ * -Dmure.sim.seed=N} replays one history with a readable trace.
+ */
+@Tag("random")
+class BindMountSimulationTest {
+
+    private static final int HISTORIES = Integer.getInteger("mure.sim.binds", 30);
+    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
+    private static final int ACTIONS = 40;
+
+    @Test
+    void noTaskStartsOnAnEmptyOrStaleDirectoryUnnoticed() {
+        Long singleSeed = Long.getLong("mure.sim.seed");
+        if (singleSeed != null) {
+            run(singleSeed, true);
+        } else {
+            LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).forEach(seed -> run(seed, false));
+        }
+    }
+
+    private static void run(long seed, boolean traced) {
+        Simulation simulation = Simulation.ofPlainCluster(seed, traced);
+        try {
+            new Operator(simulation).run();
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("-Dmure.sim.seed=" + seed + ": " + e.getMessage(), e);
+        } finally {
+            System.out.print(simulation.traceOutput());
+        }
+    }
+
+    /** Sends random requests, and injects faults between them. */
+    private record Operator(Simulation simulation) {
+
+        void run() {
+            List<SimulatedDirectory> directories =
+                    Stream.of("db", "git", "wiki").map(name -> new SimulatedDirectory(simulation, name)).toList();
+            directories.forEach(directory -> simulation.log().addListener(directory::onApplied));
+            simulation.start();
+            advance(2_000);
+            setAvailability(pick(simulation.agents()),
+                    pick(List.of(Node.Availability.ACTIVE, Node.Availability.DRAIN)));
+            directories.forEach(this::create);
+            advance(100);
+            for (int i = 0; i < ACTIONS; i++) {
+                act(pick(directories), pick(simulation.agents()), i);
+                advance(simulation.random().nextInt(pick(List.of(300, 15_000))));
+            }
+            advance(5_000);
+            simulation.withLeader(SimulatedLeader::checkNothingMissed);
+            // Crash loops would keep the leader busy.
+            directories.forEach(directory -> update(directory, spec -> spec.getReplicatedBuilder().setReplicas(0)));
+            advance(1_000);
+            directories.forEach(directory -> directory.checkNotices(simulation.log().state()));
+        }
+
+        private void act(SimulatedDirectory directory, SimulatedAgent agent, int step) {
+            switch (simulation.random().nextInt(11)) {
+                case 0, 1, 2 -> update(directory, spec -> {
+                    spec.getTaskBuilder().getContainerBuilder()
+                            .setImage(SimulatedImage.random(simulation.random()).tagged(step));
+                    spec.getUpdateBuilder().setOrder(pick(List.of(UpdateConfig.Order.STOP_FIRST,
+                            UpdateConfig.Order.START_FIRST, UpdateConfig.Order.AUTO)));
+                    spec.getReplicatedBuilder().setReplicas(1);
+                });
+                case 3 -> update(directory,
+                        spec -> spec.getReplicatedBuilder().setReplicas(1 - spec.getReplicated().getReplicas()));
+                case 4 -> request(new RollbackService(
+                        RollbackServiceRequest.newBuilder().setService(directory.service()).build()));
+                case 5 -> simulation.agents().forEach(any -> any.kill(directory.service()));
+                case 6 -> agent.injectFault();
+                case 7 -> simulation.changeLeader();
+                case 8 -> setAvailability(agent, Node.Availability.DRAIN);
+                default -> setAvailability(agent, Node.Availability.ACTIVE);
+            }
+        }
+
+        private void create(SimulatedDirectory directory) {
+            ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(directory.service());
+            spec.getReplicatedBuilder().setReplicas(1);
+            spec.getTaskBuilder().getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(0)).addMountsBuilder()
+                    .setType(Mount.Type.BIND).setSource(directory.path()).setTarget("/data");
+            request(survey(directory, spec.build()).inService(
+                    new CreateService(directory.service(), spec.build(), new RequestLogin(Optional.empty()),
+                            ResolvedImage.NONE)));
+        }
+
+        private void update(SimulatedDirectory directory, Consumer<ServiceSpec.Builder> change) {
+            request((state, now) -> {
+                Service service = state.service(directory.service()).orElseThrow();
+                ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
+                change.accept(spec);
+                UpdateServiceRequest update = UpdateServiceRequest.newBuilder().setService(service.getId())
+                        .setSpecVersion(service.getSpecVersion()).setSpec(spec).build();
+                return survey(directory, spec.build()).inService(new UpdateService(update, ResolvedImage.NONE))
+                        .decide(state, now);
+            });
+        }
+
+        private SurveyedPaths survey(SimulatedDirectory directory, ServiceSpec spec) {
+            return new SurveyedPaths(List.of(spec), simulation.agents().stream().filter(SimulatedAgent::isConnected)
+                    .map(agent -> directory.copyOn(agent.nodeId())).toList());
+        }
+
+        private void setAvailability(SimulatedAgent agent, Node.Availability availability) {
+            request(new UpdateNode(
+                    UpdateNodeRequest.newBuilder().setNode(agent.nodeId()).setAvailability(availability).build()));
+        }
+
+        private <R> void request(Decision<R> decision) {
+            simulation.withLeader(leader -> leader.decideForUser((state, now) -> {
+                try {
+                    return decision.decide(state, now).mutations();
+                } catch (RejectedException e) {
+                    simulation.trace().log(() -> "rejected: " + e.getMessage());
+                    return List.of();
+                }
+            }));
+        }
+
+        private void advance(long millis) {
+            simulation.timeline().runUntil(simulation.timeline().now() + millis);
+        }
+
+        private <T> T pick(List<T> options) {
+            return options.get(simulation.random().nextInt(options.size()));
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Label;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.Task;
+import dev.mure.v1.Transaction;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Models the directory of a service with at most one replica, which each node lacks, or has empty, stale or current.
+ * Checks that a task goes to the current copy whenever its node accepts tasks, and that events report exactly the
+ * starts on any other copy. A task writes from its reported start until it is asked to stop.
+ */
+final class SimulatedDirectory {
+
+    private final String service;
+    private final Map<String, PathCopy> copies = new TreeMap<>();
+    private final List<String> expectedEvents = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
+    private long writes;
+    /** The node with the last write; empty while there is no data. */
+    private String currentNode = "";
+    private boolean used;
+
+    SimulatedDirectory(Simulation simulation, String service) {
+        this.service = service;
+        List<SimulatedAgent> agents = new ArrayList<>(simulation.agents());
+        Collections.shuffle(agents, simulation.random());
+        for (SimulatedAgent agent : agents) {
+            // The first node has the path, so that the service can run.
+            switch (simulation.random().nextInt(copies.isEmpty() ? 2 : 3)) {
+                case 0 -> write(agent.nodeId());
+                case 1 -> copies.put(agent.nodeId(), copy(agent.nodeId(), PathCopy.Kind.EMPTY).build());
+                default -> {
+                    copies.put(agent.nodeId(), copy(agent.nodeId(), PathCopy.Kind.MISSING).build());
+                    agent.removePath(path());
+                }
+            }
+        }
+    }
+
+    String service() {
+        return service;
+    }
+
+    String path() {
+        return "/srv/" + service;
+    }
+
+    PathCopy copyOn(String nodeId) {
+        return Objects.requireNonNull(copies.get(nodeId));
+    }
+
+    private PathCopy.Builder copy(String nodeId, PathCopy.Kind kind) {
+        return PathCopy.newBuilder().setPath(path()).setNodeId(nodeId).setKind(kind);
+    }
+
+    private void write(String nodeId) {
+        copies.put(nodeId, copy(nodeId, PathCopy.Kind.CONTENT).setChangedAt(Timestamps.fromSeconds(++writes)).build());
+        currentNode = nodeId;
+    }
+
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
+        List<Task> tasks = after.tasksOfSlot(service, 1);
+        Optional<String> writer = tasks.reversed().stream()
+                .filter(task -> TaskStates.isDesired(task) && task.getStatus().getContainer().getStarted())
+                .map(Task::getNodeId).findFirst();
+        if (writer.isPresent()) {
+            if (!currentNode.isEmpty() && !currentNode.equals(writer.get())) {
+                expectedEvents.add(service + ".1 started on " + writer.get() + ", but " + path() + " on " + currentNode
+                        + " did not move with it");
+            }
+            write(writer.get());
+            used = true;
+        }
+        boolean available = after.node(currentNode).filter(node -> NodeUnavailability.of(node).isEmpty()).isPresent();
+        for (Task task : tasks) {
+            boolean assigned =
+                    !task.getNodeId().isEmpty() && before.task(task.getId()).map(Task::getNodeId).orElse("").isEmpty();
+            // The very first task may have written before it reports its start.
+            boolean followsFirstTask = !used && before.tasksOfSlot(service, 1).stream()
+                    .anyMatch(other -> other.getNodeId().equals(task.getNodeId()));
+            if (assigned && available && !followsFirstTask) {
+                assertThat(task.getNodeId()).as("the node of " + Trace.task(task)).isEqualTo(currentNode);
+            }
+        }
+        transaction.getEventsList().stream().flatMap(event -> event.getAttributesList().stream()).map(Label::getValue)
+                .filter(text -> text.contains(path())).forEach(events::add);
+    }
+
+    /** Checks the events and the note, once the leader has nothing left to do. */
+    void checkNotices(ClusterState state) {
+        assertThat(events).as("events of " + service).isEqualTo(expectedEvents);
+        List<String> notes = new Explanations(state, state.clockMillis(), ManagerObservations.HEALTHY)
+                .of(state.service(service).orElseThrow()).stream().map(Explanation::getSummary)
+                .filter(summary -> summary.contains(path())).toList();
+        // A second departure may have undone the first.
+        if (events.size() <= 1) {
+            assertThat(notes).as("notes of " + service).isEqualTo(events);
+        }
+    }
+}

@@ -1,6 +1,7 @@
 package dev.mure.agent.runtime;
 
 import dev.mure.v1.ErrorReason.Code;
+import java.time.Duration;
 
 /** The health check status of a task's container. */
 public sealed interface ContainerHealth {
@@ -11,8 +12,26 @@ public sealed interface ContainerHealth {
     /** No check has succeeded yet, and the failure threshold has not been reached. */
     record Starting() implements ContainerHealth {}
 
-    /** A check has succeeded, and the failure threshold has not been reached since. */
-    record Healthy() implements ContainerHealth {}
+    /**
+     * A check has succeeded, and the failure threshold has not been reached since.
+     *
+     * @param checkWait the time for which the starting container went unchecked before it passed; zero if that was
+     *     short or is unknown
+     */
+    record Healthy(Duration checkWait) implements ContainerHealth {
+
+        /** Docker's default start interval. Waits up to this one are not worth the user's attention. */
+        private static final long SHORT_WAIT_SECONDS = 5;
+
+        public Healthy {
+            long seconds = checkWait.plusMillis(500).toSeconds();
+            checkWait = Duration.ofSeconds(seconds > SHORT_WAIT_SECONDS ? seconds : 0);
+        }
+
+        public Healthy() {
+            this(Duration.ZERO);
+        }
+    }
 
     /**
      * The number of consecutive failures has reached the threshold.

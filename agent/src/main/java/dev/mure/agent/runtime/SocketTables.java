@@ -57,6 +57,11 @@ public record SocketTables(Path procNet) {
         return read("tcp", socket -> socket.state == State.LISTENING);
     }
 
+    /** True if a TCP socket listens on an address other than loopback, where the engine's name server listens. */
+    public boolean hasNonLoopbackListener() throws IOException, InterruptedException {
+        return listeners().stream().anyMatch(listener -> !listener.address().isLoopbackAddress());
+    }
+
     /** Returns all sockets of the protocol. */
     public List<Socket> sockets(Protocol protocol) throws IOException, InterruptedException {
         return read(protocol == Protocol.UDP ? "udp" : "tcp", _ -> true);

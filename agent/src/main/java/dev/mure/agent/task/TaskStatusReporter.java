@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -134,6 +135,9 @@ final class TaskStatusReporter {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
         existing.imageDigest().ifPresent(status::setImageDigest);
         status.addAllImageVolumes(existing.imageVolumes());
+        if (existing.health() instanceof ContainerHealth.Healthy(Duration checkWait)) {
+            status.setHealthCheckWaitMillis(checkWait.toMillis());
+        }
         switch (state) {
             case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
                     .addAllOpenPorts(ports.open()).addAllClosedPorts(ports.closed())

@@ -32,11 +32,12 @@ import java.util.stream.Stream;
  * @param finishedAt the time of exit, if the container has exited
  * @param address the container's address in a network of the engine's host, while it is running in one
  * @param awaitingListen true if a container without a health check is not listening on a port yet
+ * @param healthCommand the command that the engine checks the container with, while it is running
  */
 record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth, List<PortConfig> ports,
         List<PortConfig> loopbackPorts,
         ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
-        boolean awaitingListen) {
+        boolean awaitingListen, Optional<HealthCommand> healthCommand) {
 
     private static final int SIGKILL_EXIT_CODE = 128 + 9;
     static final String LOOPBACK = "127.0.0.1";
@@ -64,14 +65,15 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
                 state instanceof ContainerState.Exited
                         ? Optional.ofNullable(response.getState().getFinishedAt()).map(Instant::parse)
                         : Optional.empty(),
-                state instanceof ContainerState.Running ? address(response) : Optional.empty(), awaitingListen);
+                state instanceof ContainerState.Running ? address(response) : Optional.empty(), awaitingListen,
+                state instanceof ContainerState.Running ? HealthCommand.of(response) : Optional.empty());
     }
 
     /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection asLostWithEngine() {
         return new ContainerInspection(new ContainerState.Lost("exited when the container engine was restarted"),
                 engineHealth, ports,
-                loopbackPorts, image, imageVolumes, finishedAt, address, false);
+                loopbackPorts, image, imageVolumes, finishedAt, address, false, Optional.empty());
     }
 
     ExistingContainer toExistingContainer(ContainerRef container) {

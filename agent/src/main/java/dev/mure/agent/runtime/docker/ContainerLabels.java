@@ -2,9 +2,13 @@ package dev.mure.agent.runtime.docker;
 
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.health.HealthTimings;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Label;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The labels by which an agent identifies its containers among all containers of an engine. They are a public
@@ -19,6 +23,8 @@ final class ContainerLabels {
     static final String SERVICE_ID = "dev.mure.service.id";
     static final String SERVICE_NAME = "dev.mure.service.name";
     static final String SLOT = "dev.mure.slot";
+    /** The spec's start interval in nanoseconds, if it is above the default. Engines before 25 do not store it. */
+    private static final String START_INTERVAL = "dev.mure.health.start-interval";
 
     /** Prefix of Swarm's container labels, by which dashboards and log shippers group containers. */
     private static final String SWARM_PREFIX = "com.docker.swarm.";
@@ -43,7 +49,17 @@ final class ContainerLabels {
         labels.put(SWARM_PREFIX + "task", "");
         labels.put(SWARM_PREFIX + "task.id", request.taskId());
         labels.put(SWARM_PREFIX + "task.name", request.name());
+        long startInterval = ProtoTime.toNanos(request.spec().getHealth().getStartInterval());
+        if (startInterval > HealthTimings.DEFAULT_START_INTERVAL) {
+            labels.put(START_INTERVAL, Long.toString(startInterval));
+        }
         return labels;
+    }
+
+    /** Returns the start interval of the container's health check, if the labels record one. */
+    static Optional<Duration> startInterval(Map<String, String> labels) {
+        String nanos = labels.getOrDefault(START_INTERVAL, "");
+        return nanos.matches("[0-9]{1,18}") ? Optional.of(Duration.ofNanos(Long.parseLong(nanos))) : Optional.empty();
     }
 
     /** Returns the labels that select all containers of a node. */

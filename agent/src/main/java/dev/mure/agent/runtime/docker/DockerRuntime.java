@@ -42,7 +42,6 @@ import dev.mure.v1.ImageFound;
 import dev.mure.v1.PortConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -254,14 +253,9 @@ public final class DockerRuntime implements ContainerRuntime {
         return containerInspector.list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
     }
 
-    /** Checks the process's cgroup, whose name contains the container's id with every cgroup driver. */
     @Override
     public boolean isProcessOf(ContainerRef container, long pid) {
-        try {
-            return Files.readString(Path.of("/proc", Long.toString(pid), "cgroup")).contains(container.id());
-        } catch (IOException e) {
-            return false; // The process is gone, or on another host.
-        }
+        return ContainerProcesses.belongsTo(container, pid);
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.Optional;
 
 /**
  * Waits for changes of a container's health, without blaming the container for checks that the engine could not run.
+ * A starting container is also healthy once it passes a check of the {@link EarlyChecker}.
  */
 final class HealthWatcher {
 
@@ -46,6 +47,7 @@ final class HealthWatcher {
     Optional<ContainerHealth> await(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException {
         Instant responsiveAt = Instant.MAX;
+        EarlyChecker early = new EarlyChecker(engine, container);
         try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
             while (true) {
                 ContainerInspection inspection = inspector.inspect(container);
@@ -53,7 +55,15 @@ final class HealthWatcher {
                     return Optional.empty();
                 }
                 EngineHealthStatus health = inspection.engineHealth();
-                if (health.reported().equals(lastSeen)) {
+                boolean wasStarting = lastSeen instanceof ContainerHealth.Starting;
+                if (wasStarting && health.reported() instanceof ContainerHealth.Healthy) {
+                    return Optional.of(new ContainerHealth.Healthy(early.waitForEngine(inspection)));
+                } else if (wasStarting && health.reported().equals(lastSeen) && early.appliesTo(inspection)) {
+                    if (early.checkIfDue(inspection)) {
+                        return Optional.of(new ContainerHealth.Healthy());
+                    }
+                    subscription.await(early.pollInterval());
+                } else if (isUnchanged(lastSeen, health)) {
                     subscription.await(inspection.awaitingListen() ? STARTING_POLL_INTERVAL : POLL_INTERVAL);
                 } else if (!health.isUnhealthy()) {
                     return Optional.of(health.reported());
@@ -70,6 +80,11 @@ final class HealthWatcher {
                 }
             }
         }
+    }
+
+    /** After an early check has passed, the engine reports the container as starting until its own check passes. */
+    private static boolean isUnchanged(ContainerHealth lastSeen, EngineHealthStatus health) {
+        return lastSeen instanceof ContainerHealth.Healthy ? !health.isUnhealthy() : health.reported().equals(lastSeen);
     }
 
     /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */

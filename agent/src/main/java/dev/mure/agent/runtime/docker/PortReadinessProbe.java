@@ -74,14 +74,10 @@ record PortReadinessProbe(Path proc, ImageLookup images) {
                 && Arrays.stream(exposed).anyMatch(port -> port.getProtocol() != InternetProtocol.UDP);
     }
 
-    /**
-     * True if the process listens, or if that cannot be determined, so that the task is not delayed. Loopback does not
-     * count, because the engine's embedded name server listens there.
-     */
+    /** True if the process listens, or if that cannot be determined, so that the task is not delayed. */
     private boolean isListening(long pid) throws InterruptedException {
         try {
-            return new SocketTables(proc.resolve(pid + "/net")).listeners().stream()
-                    .anyMatch(listener -> !listener.address().isLoopbackAddress());
+            return new SocketTables(proc.resolve(pid + "/net")).hasNonLoopbackListener();
         } catch (IOException e) {
             return true;
         }

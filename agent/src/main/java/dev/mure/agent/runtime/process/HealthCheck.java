@@ -18,9 +18,6 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
 
     static final HealthCheck NONE = new HealthCheck(List.of(), 0, 0, 0, 0, 0);
 
-    private static final long DEFAULT_INTERVAL = 30_000_000_000L;
-    private static final long DEFAULT_TIMEOUT = 30_000_000_000L;
-    private static final long DEFAULT_START_INTERVAL = 5_000_000_000L;
     private static final int DEFAULT_RETRIES = 3;
 
     /**

@@ -32,6 +32,8 @@ final class HealthMonitor {
     private volatile HealthCheckState checkState;
     // Accessed only by the waiting thread.
     private long dueNanos;
+    /** The scheduled time between the previous check, or the task's start, and the check that is due. */
+    private long delayNanos;
 
     /** Creates the monitor without running a check. */
     HealthMonitor(TaskDirectory directory, ProcessPlan plan, ProcessLauncher launcher) throws IOException {
@@ -41,7 +43,8 @@ final class HealthMonitor {
         this.checkState = new HealthCheckState(directory.health(plan.health()), 0);
         // The first check is scheduled from the task's start, so a restarted agent runs an overdue check immediately.
         long ageNanos = directory.ageNanos();
-        this.dueNanos = System.nanoTime() + Math.max(0, checkState.delayNanos(ageNanos, plan.health()) - ageNanos);
+        this.delayNanos = checkState.delayNanos(ageNanos, plan.health());
+        this.dueNanos = System.nanoTime() + Math.max(0, delayNanos - ageNanos);
     }
 
     ContainerHealth health() {
@@ -68,9 +71,14 @@ final class HealthMonitor {
         if (!(directory.state() instanceof ContainerState.Running)) {
             return;
         }
-        checkState = checkState.after(result, ageNanos, plan.health());
+        if (result.succeeded() && checkState.health() instanceof ContainerHealth.Starting) {
+            checkState = new HealthCheckState(new ContainerHealth.Healthy(Duration.ofNanos(delayNanos)), 0);
+        } else {
+            checkState = checkState.after(result, ageNanos, plan.health());
+        }
         directory.recordHealth(checkState.health());
-        dueNanos = System.nanoTime() + checkState.delayNanos(directory.ageNanos(), plan.health());
+        delayNanos = checkState.delayNanos(directory.ageNanos(), plan.health());
+        dueNanos = System.nanoTime() + delayNanos;
         log.debug("Task {}: check {} -> {}", plan.taskId(), result, checkState);
     }
 

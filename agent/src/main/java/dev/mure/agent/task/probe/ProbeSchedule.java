@@ -4,7 +4,6 @@ import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.agent.runtime.health.HealthCheckState;
 import dev.mure.agent.runtime.health.HealthTimings;
-import java.time.Duration;
 
 /**
  * Decides when to probe a task, and derives its health. Regular probes follow Docker's rules for a command. Until the
@@ -14,10 +13,6 @@ import java.time.Duration;
  * @param due the time of the next regular probe
  */
 record ProbeSchedule(HealthTimings timings, HealthCheckState state, long due) {
-
-    private static final long MIN_EXTRA_DELAY = Duration.ofMillis(100).toNanos();
-    /** Extra probes slow down with the task's age, and add at most this fraction to the time it takes to start. */
-    private static final int AGE_DIVISOR = 4;
 
     static ProbeSchedule ofStartingTask(HealthTimings timings) {
         HealthCheckState state = HealthCheckState.initial();
@@ -35,7 +30,7 @@ record ProbeSchedule(HealthTimings timings, HealthCheckState state, long due) {
         if (!(state.health() instanceof ContainerHealth.Starting)) {
             return untilDue;
         }
-        return Math.min(untilDue, Math.min(timings.startInterval(), Math.max(MIN_EXTRA_DELAY, now / AGE_DIVISOR)));
+        return Math.min(untilDue, HealthTimings.earlyCheckDelay(now, timings.startInterval()));
     }
 
     /** Returns the schedule after one more probe. */

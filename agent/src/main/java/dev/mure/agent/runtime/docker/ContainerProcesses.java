@@ -1,0 +1,46 @@
+package dev.mure.agent.runtime.docker;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.node.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Identifies and kills the processes of containers on this host, without calling the engine. */
+final class ContainerProcesses {
+
+    private static final Duration REAP_TIMEOUT = Duration.ofMillis(200);
+    private static final Duration REAP_POLL_INTERVAL = Duration.ofMillis(1);
+
+    private ContainerProcesses() {}
+
+    /** Checks the process's cgroup, whose name contains the container's id with every cgroup driver. */
+    static boolean belongsTo(ContainerRef container, long pid) {
+        try {
+            return Files.readString(Path.of("/proc", Long.toString(pid), "cgroup")).contains(container.id());
+        } catch (IOException e) {
+            return false; // The process is gone, or on another host.
+        }
+    }
+
+    /** Kills a process and its descendants, if it belongs to the container and the agent has the permission. */
+    static void killTree(ContainerRef container, long pid) throws InterruptedException {
+        Optional<ProcessHandle> process = ProcessHandle.of(pid);
+        if (process.isPresent() && belongsTo(container, pid)) {
+            killChildrenFirst(process.get(), Deadline.after(REAP_TIMEOUT));
+        }
+    }
+
+    /** Lets each parent reap its children: as process 1, PostgreSQL takes a killed orphan for a crashed backend. */
+    private static void killChildrenFirst(ProcessHandle process, Deadline deadline) throws InterruptedException {
+        for (ProcessHandle child : process.children().toList()) {
+            killChildrenFirst(child, deadline);
+        }
+        process.destroyForcibly();
+        while (process.isAlive() && !deadline.isExpired()) {
+            Thread.sleep(REAP_POLL_INTERVAL);
+        }
+    }
+}

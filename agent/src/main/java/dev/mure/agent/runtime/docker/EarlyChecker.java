@@ -1,0 +1,112 @@
+package dev.mure.agent.runtime.docker;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.SocketTables;
+import dev.mure.agent.runtime.docker.engine.ApiVersion;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the health command of one starting container before the engine would, so that its task gets traffic as soon as
+ * it can serve. The engine never learns the results. Used by one thread.
+ *
+ * <p>The container must listen on an address other than loopback: the temporary server with which a database image
+ * initializes its data would pass the check too.
+ */
+final class EarlyChecker {
+
+    private static final Logger log = LoggerFactory.getLogger(EarlyChecker.class);
+
+    private static final ApiVersion START_INTERVAL_API = new ApiVersion(1, 44);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    private static final long MIN_POLL_MILLIS = 100;
+    private static final long MAX_POLL_MILLIS = 1_000;
+    /** Polls slow down with the container's age, because some containers never listen. */
+    private static final int POLL_AGE_DIVISOR = 20;
+
+    private final EngineConnection engine;
+    private final ContainerRef container;
+    private final Instant watchedSince = Instant.now();
+    /** Null until the container listens. */
+    private @Nullable EarlyCheckSchedule schedule;
+
+    EarlyChecker(EngineConnection engine, ContainerRef container) {
+        this.engine = engine;
+        this.container = container;
+    }
+
+    /** True if the container's command may run early, and this host can tell whether the container listens. */
+    boolean appliesTo(ContainerInspection inspection) {
+        return inspection.healthCommand().filter(command -> !command.mayKill()).isPresent()
+                && !inspection.usesHostNetwork() && inspection.state() instanceof ContainerState.Running(long pid)
+                && ContainerProcesses.belongsTo(container, pid);
+    }
+
+    /** Runs a check if one is due, and returns true if it has passed. Requires {@link #appliesTo}. */
+    boolean checkIfDue(ContainerInspection inspection) throws ContainerRuntimeException, InterruptedException {
+        if (!isListening(inspection)) {
+            return false;
+        }
+        Instant now = Instant.now();
+        if (schedule == null) {
+            schedule = new EarlyCheckSchedule(now, watchedSince, Duration.ZERO);
+        }
+        EarlyCheckSchedule current = schedule;
+        HealthCommand command = inspection.healthCommand().orElseThrow();
+        try {
+            Optional<Duration> timeout = current.timeout(command, now, engineHasStartInterval());
+            if (timeout.isEmpty()) {
+                return false;
+            }
+            if (new HealthCheckExec(engine, container).passes(command.commandLine(), timeout.get())) {
+                return true;
+            }
+        } catch (EngineApiException e) {
+            log.debug("Task {}: the engine rejected an early health check", container.taskId(), e);
+        }
+        schedule = current.after(now, Instant.now());
+        return false;
+    }
+
+    /** Returns the time until the next call of {@link #checkIfDue}. */
+    Duration pollInterval() {
+        Instant since = schedule == null ? watchedSince : schedule.listeningSince();
+        long ageMillis = Duration.between(since, Instant.now()).toMillis();
+        return Duration.ofMillis(Math.clamp(ageMillis / POLL_AGE_DIVISOR, MIN_POLL_MILLIS, MAX_POLL_MILLIS));
+    }
+
+    /** Returns how long a container that has passed the engine's check waited for it without frequent early checks. */
+    Duration waitForEngine(ContainerInspection inspection) throws InterruptedException {
+        Optional<HealthCommand> command = inspection.healthCommand();
+        if (command.isEmpty()
+                || (appliesTo(inspection) && !command.get().hasLongStartInterval() && isListening(inspection))) {
+            return Duration.ZERO;
+        }
+        return command.get().lastWait();
+    }
+
+    private boolean engineHasStartInterval()
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return engine.call("version", REQUEST_TIMEOUT, _ -> engine.version())
+                .filter(version -> version.isAtLeast(START_INTERVAL_API)).isPresent();
+    }
+
+    private static boolean isListening(ContainerInspection inspection) throws InterruptedException {
+        try {
+            return inspection.state() instanceof ContainerState.Running(long pid)
+                    && new SocketTables(Path.of("/proc", Long.toString(pid), "net")).hasNonLoopbackListener();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

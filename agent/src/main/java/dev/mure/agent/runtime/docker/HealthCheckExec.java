@@ -1,0 +1,61 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.command.InspectExecResponse;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.node.Deadline;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Executes a health command as the engine does: with the container's user, directory and environment, but without
+ * input, a terminal, or the secret variables that {@link DockerTaskAccess} adds.
+ */
+record HealthCheckExec(EngineConnection engine, ContainerRef container) {
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
+
+    /** Returns true if the command exits with 0 in time. Kills it after the timeout, for which the engine has no API. */
+    boolean passes(List<String> commandLine, Duration timeout)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
+        String id = engine.call("exec " + container.id(), REQUEST_TIMEOUT,
+                docker -> docker.execCreateCmd(container.id()).withCmd(commandLine.toArray(String[]::new)).exec()
+                        .getId());
+        if (!start(id)) {
+            return false;
+        }
+        while (true) {
+            InspectExecResponse status =
+                    engine.call("inspect exec", REQUEST_TIMEOUT, docker -> docker.inspectExecCmd(id).exec());
+            if (!Boolean.TRUE.equals(status.isRunning())) {
+                return Objects.equals(status.getExitCodeLong(), 0L);
+            }
+            if (deadline.isExpired()) {
+                ContainerProcesses.killTree(container, Objects.requireNonNullElse(status.getPidLong(), 0L));
+                return false;
+            }
+            Thread.sleep(POLL_INTERVAL);
+        }
+    }
+
+    /** Returns false if the engine cannot start the command, for example because the image lacks its program. */
+    private boolean start(String id) throws ContainerRuntimeException, InterruptedException {
+        return TimedCall.run("start exec", REQUEST_TIMEOUT, () -> {
+            try {
+                return engine.upload("start exec", "/exec/" + id + "/start", Map.of("Content-Type", "application/json"),
+                        new ByteArrayInputStream("{\"Detach\":true}".getBytes(StandardCharsets.UTF_8)), _ -> true);
+            } catch (EngineApiException e) {
+                return false;
+            }
+        });
+    }
+}

@@ -257,6 +257,16 @@ public final class Convergence {
                         .filter(warning -> !warning.isEmpty()).limit(1).toList();
     }
 
+    /** Returns the line on where the followed rollout lost time; empty if it lost none, or none was followed. */
+    public Optional<String> lostTime() {
+        boolean followed =
+                sawUpdate || goal instanceof ConvergenceGoal.Updated || goal instanceof ConvergenceGoal.RolledBack;
+        if (latest == null || !followed || state(latest.getService()) == RolloutState.ROLLOUT_STATE_UNSPECIFIED) {
+            return Optional.empty();
+        }
+        return LostTimeText.of(serviceName(), latest.getRollout().getLostTime());
+    }
+
     /** Returns the progress to display; null before the first update from a manager. */
     public @Nullable ProgressSnapshot snapshot(long nowNanos) {
         if (latest == null) {

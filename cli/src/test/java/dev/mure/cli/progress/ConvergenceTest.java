@@ -75,6 +75,30 @@ class ConvergenceTest {
     }
 
     @Test
+    void onlyTheCommandThatFollowedAnUpdateSaysWhereItLostTime() {
+        ServiceProgress.Builder progress = progress(2,
+                Rollout.newBuilder().setToRevision(2).setState(RolloutState.ROLLOUT_STATE_COMPLETED).build(),
+                SampleViews.running(1, 2)).toBuilder();
+        Convergence update = new Convergence("redis", new ConvergenceGoal.Updated(2));
+        update.observe(progress.build(), 0);
+        assertThat(update.lostTime()).isEmpty();
+
+        progress.getRolloutBuilder().getLostTimeBuilder().setStopGraceMillis(10_000).setHealthCheckWaitMillis(30_000);
+        Convergence scale = new Convergence("redis", new ConvergenceGoal.Stable());
+        update.observe(progress.build(), 0);
+        scale.observe(progress.build(), 0);
+
+        assertThat(update.lostTime()).contains("time was lost because old tasks of redis (10s each) ignored their stop"
+                + " signal and were killed: handle the signal, or set --init or --stop-signal; new tasks of redis"
+                + " (30s each) waited for their health check's interval: shorten --health-interval");
+        assertThat(scale.lostTime()).isEmpty();
+
+        progress.getRolloutBuilder().getLostTimeBuilder().setLongStartInterval(true);
+        update.observe(progress.build(), 0);
+        assertThat(update.lostTime().orElseThrow()).endsWith("--health-interval and --health-start-interval");
+    }
+
+    @Test
     void anUpdateThatFailsItsRequestsIsNoSuccess() {
         ServiceProgress.Builder progress = progress(2,
                 Rollout.newBuilder().setToRevision(2).setState(RolloutState.ROLLOUT_STATE_COMPLETED).build(),

@@ -52,6 +52,7 @@ public final class ChangeFollower {
                 Convergence convergence = new Convergence(name, goal);
                 new ServiceFollower(source, convergence, display, environment.time()).follow();
                 invocation.warn(convergence.warnings());
+                invocation.warn(convergence.lostTime().stream().toList());
                 return ExitCode.OK;
             } catch (RolloutStoppedException e) {
                 return report(environment, e);

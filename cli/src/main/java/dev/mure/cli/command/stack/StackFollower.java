@@ -8,6 +8,7 @@ import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.cli.progress.LostTimeText;
 import dev.mure.cli.progress.RedrawnLines;
 import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListStacksResponse;
@@ -69,6 +70,9 @@ final class StackFollower {
                     ExitCode exitCode = reportOutcome(stack, isRollback);
                     invocation.out().flush();
                     invocation.warn(takeNewWarnings(stack));
+                    if (exitCode.equals(ExitCode.OK)) {
+                        invocation.warn(LostTimeText.of(stack).stream().toList());
+                    }
                     return exitCode;
                 });
     }

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.HealthCheckCauses;
+import dev.mure.manager.planning.explain.LostTimes;
 import dev.mure.manager.planning.explain.RefusedDomains;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
@@ -210,9 +211,10 @@ public final class ServiceViews {
                         .toList())
                 .setIndex(state.index())
                 .setClockMillis(nowMillis);
-        state.rollout(service.getId())
-                .map(rollout -> new RolloutViews(state, nowMillis).of(service, rollout))
-                .ifPresent(progress::setRollout);
+        state.rollout(service.getId()).ifPresent(rollout -> {
+            progress.setRollout(new RolloutViews(state, nowMillis).of(service, rollout));
+            LostTimes.of(state, rollout).ifPresent(lost -> progress.getRolloutBuilder().setLostTime(lost));
+        });
         return progress.build();
     }
 

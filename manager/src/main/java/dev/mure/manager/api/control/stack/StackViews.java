@@ -1,5 +1,6 @@
 package dev.mure.manager.api.control.stack;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.JobWarnings;
@@ -7,6 +8,7 @@ import dev.mure.manager.operations.stack.RollbackTargets;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.explain.HealthCheckCauses;
+import dev.mure.manager.planning.explain.LostTimes;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
@@ -18,6 +20,7 @@ import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListStackDeploymentsResponse;
+import dev.mure.v1.LostTime;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Rollout;
@@ -122,6 +125,7 @@ public final class StackViews {
                 boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
                 StackServiceView.Builder service = viewWithCounts(step.getServiceName());
                 verdict(step).ifPresent(service::setVerdict);
+                lostTime(rollout, step).ifPresent(service::setLostTime);
                 state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched())
                         .flatMap(changed -> ServingRecords.currentFailure(state, changed))
                         .ifPresent(service::setFailedRequests);
@@ -149,6 +153,12 @@ public final class StackViews {
                 .filter(update -> step.getTouched() && step.getBefore().getRevision() != step.getRevision()
                         && update.hasVerdict() && update.getVerdict().getRevision() == step.getRevision())
                 .map(Rollout::getVerdict);
+    }
+
+    private Optional<LostTime> lostTime(StackRollout deployment, StackStep step) {
+        return state.serviceByName(step.getServiceName()).flatMap(service -> state.rollout(service.getId()))
+                .filter(update -> Timestamps.compare(update.getStartedAt(), deployment.getStartedAt()) >= 0)
+                .flatMap(update -> LostTimes.of(state, update));
     }
 
     private static String waitMessage(StackStep step, String job) {

@@ -1,0 +1,63 @@
+package dev.mure.cli.progress;
+
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.LostTime;
+import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Describes in one line where an update lost time, and what the user can change. */
+public final class LostTimeText {
+
+    private final List<String> killed = new ArrayList<>();
+    private final List<String> unchecked = new ArrayList<>();
+    private boolean longStartInterval;
+
+    private LostTimeText() {}
+
+    /** Returns the line for a service, which names flags; empty if no time was lost. */
+    static Optional<String> of(String service, LostTime lost) {
+        LostTimeText text = new LostTimeText();
+        text.add(service, lost);
+        return text.line("--init or --stop-signal", "--health-interval", "--health-start-interval");
+    }
+
+    /** Returns the line for all services of a stack, which names compose keys; empty if no time was lost. */
+    public static Optional<String> of(StackView stack) {
+        LostTimeText text = new LostTimeText();
+        for (StackServiceView service : stack.getServicesList()) {
+            text.add(service.getName(), service.getLostTime());
+        }
+        return text.line("init or stop_signal", "healthcheck.interval", "start_interval");
+    }
+
+    private void add(String service, LostTime lost) {
+        if (lost.getStopGraceMillis() > 0) {
+            killed.add(withTime(service, lost.getStopGraceMillis()));
+        }
+        if (lost.getHealthCheckWaitMillis() > 0) {
+            unchecked.add(withTime(service, lost.getHealthCheckWaitMillis()));
+            longStartInterval |= lost.getLongStartInterval();
+        }
+    }
+
+    private static String withTime(String service, long millis) {
+        return service + " (" + GoDuration.format(Duration.ofMillis(millis)) + " each)";
+    }
+
+    private Optional<String> line(String stopSettings, String intervalSetting, String startIntervalSetting) {
+        List<String> causes = new ArrayList<>();
+        if (!killed.isEmpty()) {
+            causes.add("old tasks of " + String.join(", ", killed) + " ignored their stop signal and were killed:"
+                    + " handle the signal, or set " + stopSettings);
+        }
+        if (!unchecked.isEmpty()) {
+            causes.add("new tasks of " + String.join(", ", unchecked) + " waited for their health check's interval:"
+                    + " shorten " + intervalSetting + (longStartInterval ? " and " + startIntervalSetting : ""));
+        }
+        return causes.isEmpty() ? Optional.empty() : Optional.of("time was lost because " + String.join("; ", causes));
+    }
+}

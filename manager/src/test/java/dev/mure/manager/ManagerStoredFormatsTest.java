@@ -14,6 +14,7 @@ import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.storage.BackupLocations;
 import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.PathSurveys;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.encryption.DataKeys;
@@ -430,7 +431,8 @@ class ManagerStoredFormatsTest {
         try (InputStream in = resource("departure.binds")) {
             BindRecord record = BindRecord.parseFrom(in);
 
-            assertThat(new PathCopies(record.getSurvey().getCopiesList()).is("id1", "/srv/db", PathCopy.Kind.CONTENT))
+            assertThat(new PathCopies(PathSurveys.decode(record.getSurvey(), "/srv/db")).is("id1", "/srv/db",
+                    PathCopy.Kind.CONTENT))
                     .isTrue();
             assertThat(record.getUsesList()).containsExactly(
                     PathUse.newBuilder().setPath("/srv/db").setNodeId("id2").setNodeName("n2").addSlots(1).build());

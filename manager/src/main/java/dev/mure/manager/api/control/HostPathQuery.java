@@ -3,12 +3,10 @@ package dev.mure.manager.api.control;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.RequestChecks;
-import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.storage.PathCopies;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -24,7 +22,6 @@ import dev.mure.v1.NodeSample;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathList;
 import dev.mure.v1.Placement;
-import dev.mure.v1.ServiceSpec;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -41,19 +38,15 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_NAMES = 10;
 
-    /** Inspects the bind sources of the specs on every node, also on those that cannot run them. */
-    public SurveyedPaths survey(List<ServiceSpec> specs) throws InterruptedException {
-        // A reader may plan an update, but may not explore the hosts.
-        List<ServiceSpec> surveyed = Caller.current().kind() == Caller.Kind.READER
-                ? List.of()
-                : specs.stream().filter(spec -> !spec.hasGlobal()).toList();
-        Set<String> paths = SurveyedPaths.pathsOf(surveyed);
-        Map<String, Set<String>> pathsByNode = new TreeMap<>();
-        if (!paths.isEmpty()) {
-            state.get().nodes().stream().filter(HostPathQuery::canRespond)
-                    .forEach(node -> pathsByNode.put(node.getId(), paths));
+    /** Inspects the paths on every node that can respond. Sends nothing if there are no paths. */
+    List<PathCopy> onAllNodes(Set<String> paths) throws InterruptedException {
+        if (paths.isEmpty()) {
+            return List.of();
         }
-        return new SurveyedPaths(surveyed, paths.isEmpty() ? List.of() : queryNodes(pathsByNode));
+        Map<String, Set<String>> pathsByNode = new TreeMap<>();
+        state.get().nodes().stream().filter(HostPathQuery::canRespond)
+                .forEach(node -> pathsByNode.put(node.getId(), paths));
+        return queryNodes(pathsByNode);
     }
 
     public CheckHostPathsResponse run(List<HostPathCheck> checks) throws RejectedException, InterruptedException {

@@ -1,14 +1,11 @@
 package dev.mure.manager.api.control;
 
-import com.google.protobuf.Message;
 import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.planning.storage.VolumeSurvey;
-import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.v1.AgentQuery;
@@ -16,7 +13,6 @@ import dev.mure.v1.AgentResponse;
 import dev.mure.v1.FindVolumes;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
-import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.VolumeCopy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,12 +25,6 @@ import java.util.function.Supplier;
 public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
-
-    /** Queries for the specs' unknown volumes, and extends their decision by the {@link VolumeAdoption}. */
-    public <R extends Message> Decision<R> adopting(Decision<R> decision, List<ServiceSpec> specs)
-            throws InterruptedException {
-        return VolumeAdoption.extend(decision, specs, run(VolumeAdoption.unknownVolumes(state.get(), specs)));
-    }
 
     /** Sends nothing if there are no volumes. */
     public VolumeSurvey run(Set<String> volumes) throws InterruptedException {

@@ -3,13 +3,13 @@ package dev.mure.manager.operations.service;
 import com.google.protobuf.Message;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.PathSurveys;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
-import dev.mure.spec.SpecLimits;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.Mutation;
@@ -37,13 +37,14 @@ import java.util.stream.Collectors;
  */
 public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
 
-    private static final int MAX_NAMES = 5;
+    /** Bounds the stored survey. A further path is reported as not inspected. */
+    private static final int MAX_PATHS = 200;
 
     /** Returns the paths to inspect. The specs have not been validated yet. */
     public static Set<String> pathsOf(List<ServiceSpec> specs) {
         return specs.stream().flatMap(spec -> BindSources.all(spec.getTask()).stream())
                 .filter(path -> path.startsWith("/") && !TaskTemplate.isTemplated(path)).distinct()
-                .limit(SpecLimits.ELEMENTS).collect(Collectors.toCollection(TreeSet::new));
+                .limit(MAX_PATHS).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Extends the creation or update of the only spec's service. */
@@ -90,16 +91,16 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
 
     /** Retains the previous response of a node that gave none this time. */
     private PathSurvey replace(PathSurvey previous, ClusterState state) {
-        PathSurvey.Builder survey = PathSurvey.newBuilder().addAllCopies(copies).setClockMillis(state.clockMillis());
+        List<PathCopy> known = new ArrayList<>(copies);
         PathCopies fresh = new PathCopies(copies);
-        Set<String> paths = pathsOf(specs);
-        for (PathCopy copy : previous.getCopiesList()) {
-            if (paths.contains(copy.getPath()) && state.node(copy.getNodeId()).isPresent()
-                    && fresh.on(copy.getNodeId(), copy.getPath()).isEmpty()) {
-                survey.addCopies(copy);
+        for (String path : pathsOf(specs)) {
+            for (PathCopy copy : PathSurveys.decode(previous, path)) {
+                if (state.node(copy.getNodeId()).isPresent() && fresh.on(copy.getNodeId(), path).isEmpty()) {
+                    known.add(copy);
+                }
             }
         }
-        return survey.build();
+        return PathSurveys.encode(known, state.clockMillis());
     }
 
     /** Warns only about the paths that a service has not used yet, because its slots then stay where they are. */
@@ -150,7 +151,6 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
     }
 
     private static String list(List<Node> nodes, Function<Node, String> description) {
-        return nodes.stream().limit(MAX_NAMES).map(description).collect(Collectors.joining(", "))
-                + (nodes.size() > MAX_NAMES ? " and " + (nodes.size() - MAX_NAMES) + " more" : "");
+        return VolumeAdoption.list(nodes.stream().map(description).toList());
     }
 }

@@ -251,7 +251,8 @@ public final class VolumeAdoption {
         return "constrain " + services + " to " + node + " and follow 'mure explain'";
     }
 
-    private static String list(List<String> items) {
+    /** Names the first few items for a warning, and counts the others. */
+    static String list(List<String> items) {
         int shown = Math.min(items.size(), MAX_LISTED);
         return String.join(", ", items.subList(0, shown))
                 + (shown < items.size() ? " and " + (items.size() - shown) + " more" : "");

@@ -10,11 +10,9 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
-import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PathDeparture;
-import dev.mure.v1.Placement;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -50,7 +48,7 @@ record BindCauses(ClusterState state) {
     /** Notes the slots that have started away from their data, for a week or until a forced update. */
     Optional<Cause> leftBehind(Service service, long nowMillis) {
         List<PathDeparture> open = BindRecords.of(state, service.getId()).getDeparturesList().stream()
-                .filter(departure -> !departure.getReturned() && nowMillis - departure.getClockMillis() < NOTE_MILLIS)
+                .filter(departure -> !departure.getIntended() && nowMillis - departure.getClockMillis() < NOTE_MILLIS)
                 .toList();
         if (open.isEmpty()) {
             return Optional.empty();
@@ -100,28 +98,22 @@ record BindCauses(ClusterState state) {
         }
         if (!writable || service.hasGlobal()) {
             return new Advice("provide " + path + " on " + node + ", or keep the service off that node",
-                    constraintCommand(service, "", "node.hostname!=" + node));
+                    constraintCommand(service, "node.hostname!=" + node));
         }
         if (hasSeveralTasks(service)) {
             return new Advice("constrain the service to the nodes that have " + path
                     + "; replicas on different nodes do not share it",
-                    constraintCommand(service, "", "node.hostname!=" + node));
+                    constraintCommand(service, "node.hostname!=" + node));
         }
         return new Advice("constrain the service to the node that has the data of " + path
                 + "; if there is no data yet, create the path on one node only",
-                constraintCommand(service, "", "node.hostname==NODE"));
+                constraintCommand(service, "node.hostname==NODE"));
     }
 
     private Advice constrainTo(Service service, Node node, String prefix, String suffix) {
-        StringBuilder removals = new StringBuilder();
-        for (String constraint : specOf(service).getPlacement().getConstraintsList()) {
-            if (!Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(), node)) {
-                removals.append("--constraint-rm ").append(ShellQuoting.quote(constraint)).append(' ');
-            }
-        }
         String text = "constrain the service to " + node.getName()
                 + Advice.inComposeFile(service, "deploy.placement.constraints");
-        String command = constraintCommand(service, removals.toString(), "node.hostname==" + node.getName());
+        String command = "mure service update " + new ConstraintFlags(state, service).pinTo(node) + service.getName();
         if (node.getAvailability() != Node.Availability.ACTIVE) {
             text = "make " + node.getName() + " active and " + text;
             command = "mure node update --availability active " + ShellQuoting.quote(NodeReference.of(state, node))
@@ -133,9 +125,8 @@ record BindCauses(ClusterState state) {
         return new Advice(prefix + text + suffix, command);
     }
 
-    private static String constraintCommand(Service service, String removals, String constraint) {
-        return "mure service update " + removals + "--constraint-add " + ShellQuoting.quote(constraint) + ' '
-                + service.getName();
+    private static String constraintCommand(Service service, String constraint) {
+        return "mure service update " + ConstraintFlags.add(constraint) + service.getName();
     }
 
     private static boolean hasSeveralTasks(Service service) {

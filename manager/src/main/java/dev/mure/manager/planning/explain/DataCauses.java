@@ -13,7 +13,6 @@ import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.node.ShellQuoting;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -218,11 +217,8 @@ public final class DataCauses {
                     .filter(Constraints.of(placement(service))::isMetBy).map(Node::getId).toList();
             if (!allowed.equals(List.of(nodeId))) {
                 Node node = state.node(nodeId).orElseThrow();
-                String pin = nodeName(nodeId).equals(node.getName())
-                        ? "node.hostname==" + node.getName()
-                        : "node.id==" + nodeId;
-                commands.add("mure service update -d " + removeUnmetConstraints(service, node) + "--constraint-add "
-                        + ShellQuoting.quote(pin) + ' ' + service.getName());
+                commands.add("mure service update -d " + new ConstraintFlags(state, service).pinTo(node)
+                        + service.getName());
             }
         }
         commands.add("mure volume release " + String.join(" ", volumes));
@@ -231,18 +227,8 @@ public final class DataCauses {
 
     /** Returns the command that lets a service run on a node; empty if no constraint prevents that. */
     private Optional<String> allowCommand(Service service, String nodeId) {
-        return state.node(nodeId).map(node -> removeUnmetConstraints(service, node)).filter(flags -> !flags.isEmpty())
+        return state.node(nodeId).map(new ConstraintFlags(state, service)::allow).filter(flags -> !flags.isEmpty())
                 .map(flags -> "mure service update -d " + flags + service.getName());
-    }
-
-    private String removeUnmetConstraints(Service service, Node node) {
-        StringBuilder flags = new StringBuilder();
-        for (String constraint : placement(service).getConstraintsList()) {
-            if (!Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(), node)) {
-                flags.append("--constraint-rm ").append(ShellQuoting.quote(constraint)).append(' ');
-            }
-        }
-        return flags.toString();
     }
 
     private Placement placement(Service service) {

@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * storage that all nodes share. In order, a task prefers:
  *
  * <ol>
- * <li>the node on which its slot last started with its writable paths;
+ * <li>the node on which its slot last started with its writable paths; for a job, the node of the services that write
+ * to its paths;
  * <li>if no other slot has a task, the node with content in them: where another service uses it, or else where it
  * changed last;
  * <li>a node that has all of its paths.
@@ -169,6 +170,11 @@ public final class BindLocator {
         return nodes.stream().max(Comparator.comparingInt(node -> Collections.frequency(nodes, node)));
     }
 
+    /** True if the task is a job's, and on the node where services write to the path. */
+    boolean followsWriters(Task task, String path) {
+        return mountsOf(task).filter(mounts -> task.getNodeId().equals(mounts.followedNodes.get(path))).isPresent();
+    }
+
     public boolean isOnOwnNode(Task task) {
         return ownNode(task).filter(task.getNodeId()::equals).isPresent();
     }
@@ -241,6 +247,8 @@ public final class BindLocator {
                 nodes.put(path, recorded);
             }
         }
+        // A job was idle when the service moved. It would otherwise migrate or back up the copy that was left behind.
+        nodes.putAll(mounts.followedNodes);
         return nodes;
     }
 
@@ -292,6 +300,8 @@ public final class BindLocator {
         final PathCopies copies;
         final List<String> data;
         final Map<SlotPath, String> recordedNodes = new HashMap<>();
+        /** For a job of one task, the only node on which long-running services write to each path. */
+        final Map<String, String> followedNodes = new HashMap<>();
         private final String serviceId;
         private final List<String> all;
         private final List<String> required;
@@ -309,6 +319,19 @@ public final class BindLocator {
             for (PathUse use : BindRecords.of(state, serviceId).getUsesList()) {
                 use.getSlotsList()
                         .forEach(slot -> recordedNodes.put(new SlotPath(slot, use.getPath()), use.getNodeId()));
+            }
+            if (service.hasJob() && service.getReplicated().getReplicas() == 1) {
+                all.forEach(this::followWriters);
+            }
+        }
+
+        private void followWriters(String path) {
+            List<String> nodeIds = state.nodes().stream().map(Node::getId)
+                    .filter(id -> otherUsers(id, path).anyMatch(user -> user.hasWritten
+                            && state.service(user.serviceId).filter(Service::hasJob).isEmpty()))
+                    .toList();
+            if (nodeIds.size() == 1) {
+                followedNodes.put(path, nodeIds.getFirst());
             }
         }
 

@@ -151,16 +151,18 @@ public final class BindPlanner implements Planner {
         private void addDeparture(Task task, Node node, PathDeparture.Builder departure) {
             boolean constrained = state.node(departure.getFromNodeId())
                     .filter(left -> !Constraints.areMet(currentSpec.getPlacement(), left)).isPresent();
+            departure.setIntended(
+                    departure.getPathsList().stream().allMatch(path -> locator.followsWriters(task, path)));
             for (PathDeparture earlier : departures) {
                 boolean neverStopped =
                         TaskStates.isRunning(task)
                                 && task.getStatus().getRunningClockMillis() < earlier.getClockMillis();
                 if (earlier.getSlot() == task.getSlot() && earlier.getFromNodeId().equals(node.getId())
-                        && !earlier.getReturned() && (constrained || neverStopped)) {
-                    departure.setReturned(true);
+                        && !earlier.getIntended() && (constrained || neverStopped)) {
+                    departure.setIntended(true);
                 }
             }
-            if (departure.getReturned()) {
+            if (departure.getIntended()) {
                 departures.removeIf(earlier -> earlier.getSlot() == task.getSlot());
             }
             departures.add(departure.setSlot(task.getSlot()).setToNodeId(node.getId()).setToNodeName(node.getName())

@@ -10,23 +10,28 @@ import dev.mure.v1.PathSurvey;
 import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** Indexes what the nodes reported about the sources of bind mounts. */
 public final class PathCopies {
 
     private final Map<String, Map<String, PathCopy>> byPathAndNode = new HashMap<>();
+    /** Oldest first. A path is decoded on first use, because a stack's survey has those of all of its services. */
+    private final List<PathSurvey> surveys;
 
     public PathCopies(List<PathCopy> copies) {
+        this.surveys = List.of();
         for (PathCopy copy : copies) {
             byPathAndNode.computeIfAbsent(copy.getPath(), _ -> new TreeMap<>()).put(copy.getNodeId(), copy);
         }
+    }
+
+    private PathCopies(PathSurvey older, PathSurvey newer) {
+        this.surveys = List.of(older, newer);
     }
 
     /** Combines the surveys of the service and of its stack. The newer one takes precedence. */
@@ -35,18 +40,29 @@ public final class PathCopies {
         PathSurvey ofStack = StackLabel.stackOf(service.getLabelsList())
                 .flatMap(name -> state.objectNamed(NamedObject.KindCase.STACK, name))
                 .map(stack -> stack.getStack().getPathSurvey()).orElseGet(PathSurvey::getDefaultInstance);
-        return new PathCopies(Stream.of(ofStack, own).sorted(Comparator.comparingLong(PathSurvey::getClockMillis))
-                .flatMap(survey -> survey.getCopiesList().stream()).toList());
+        return own.getClockMillis() < ofStack.getClockMillis()
+                ? new PathCopies(own, ofStack)
+                : new PathCopies(ofStack, own);
+    }
+
+    private Map<String, PathCopy> byNode(String path) {
+        return byPathAndNode.computeIfAbsent(path, _ -> {
+            Map<String, PathCopy> copies = new TreeMap<>();
+            for (PathSurvey survey : surveys) {
+                PathSurveys.decode(survey, path).forEach(copy -> copies.put(copy.getNodeId(), copy));
+            }
+            return copies;
+        });
     }
 
     /** Returns the responses for a path, ordered by node id. */
-    public Collection<PathCopy> at(String path) {
-        return byPathAndNode.getOrDefault(path, Map.of()).values();
+    private Collection<PathCopy> at(String path) {
+        return byNode(path).values();
     }
 
     /** Returns a node's response; empty if it gave none. */
     public Optional<PathCopy> on(String nodeId, String path) {
-        return Optional.ofNullable(byPathAndNode.getOrDefault(path, Map.of()).get(nodeId));
+        return Optional.ofNullable(byNode(path).get(nodeId));
     }
 
     public boolean is(String nodeId, String path, PathCopy.Kind kind) {

@@ -15,19 +15,24 @@ import dev.mure.v1.HostCondition;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.PathCopy;
+import dev.mure.v1.PathSurvey;
 import dev.mure.v1.Placement;
+import dev.mure.v1.PortConfig;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.Urgency;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -75,17 +80,19 @@ class BindMountsTest {
 
     /** Stores one response per node: a kind, {@code nfs}, or the second at which the content changed. */
     private static Scenario surveyed(Scenario web, String responses) {
-        BindRecord.Builder record = BindRecords.of(web.state(), "web").toBuilder().clearSurvey();
-        int node = 0;
+        List<PathCopy> copies = new ArrayList<>();
         for (String response : responses.split(" ", -1)) {
-            PathCopy.Builder copy = record.getSurveyBuilder().addCopiesBuilder().setPath(PATH).setNodeId("n" + ++node)
+            PathCopy.Builder copy = PathCopy.newBuilder().setPath(PATH).setNodeId("n" + (copies.size() + 1))
                     .setKind(PathCopy.Kind.CONTENT).setShared(response.equals("nfs"));
             if (Character.isDigit(response.charAt(0))) {
                 copy.setChangedAt(Timestamps.fromSeconds(Long.parseLong(response)));
             } else if (!copy.getShared()) {
                 copy.setKind(PathCopy.Kind.valueOf(response));
             }
+            copies.add(copy.build());
         }
+        BindRecord.Builder record =
+                BindRecords.of(web.state(), "web").toBuilder().setSurvey(PathSurveys.encode(copies, web.now()));
         BindRecords.store(web.state(), "web", record.build())
                 .forEach(revision -> web.commit(Mutation.newBuilder().setPutRevision(revision)));
         return web;
@@ -132,6 +139,34 @@ class BindMountsTest {
     }
 
     @Test
+    void theOrderAutoStopsFirstWhereTwoTasksDoNotFit() {
+        Scenario web = startOnN3(idle(PATH).update(spec -> spec.addPorts(PortConfig.newBuilder()
+                .setProtocol(PortConfig.Protocol.TCP).setTargetPort(80).setPublishedPort(8080)
+                .setMode(PortConfig.PublishMode.HOST))));
+
+        web.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.AUTO)).update("v2");
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n3");
+        assertThat(web.countRunning("v2")).isOne();
+    }
+
+    @Test
+    void theSurveyOfALargeClusterIsSmallAndRetainsTheNewestCopy() {
+        List<PathCopy> copies = new ArrayList<>();
+        for (int node = 1; node <= 1_000; node++) {
+            for (int path = 1; path <= 30; path++) {
+                copies.add(PathCopy.newBuilder().setPath(PATH + path).setNodeId("%025d".formatted(node))
+                        .setKind(PathCopy.Kind.CONTENT).setChangedAt(Timestamps.fromSeconds(node)).build());
+            }
+        }
+
+        PathSurvey survey = PathSurveys.encode(copies, 0);
+
+        assertThat(survey.getSerializedSize()).isLessThan(64 << 10);
+        assertThat(PathSurveys.decode(survey, PATH + 30)).hasSize(1_000).contains(copies.getLast());
+    }
+
+    @Test
     void aRollbackReturnsToAPathThatAnUpdateHadRemoved() {
         Scenario web =
                 startOnN3(idle(PATH)).update(spec -> spec.setContainer(spec.getContainer().toBuilder().clearMounts()));
@@ -149,6 +184,30 @@ class BindMountsTest {
             assertThat(web.placement()).isEqualTo("1@n3");
             assertThat(explain(web).toString()).doesNotContain("avoided");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJobFollowsTheServiceWhoseDirectoryItShares(boolean readOnly) {
+        Scenario job = Scenario.nodes(2).commit(otherService("db", mounting(PATH, false))).settle()
+                .createJob("v1", 1, 1, RestartPolicy.Condition.NONE).update(mounting(PATH, readOnly));
+        assertThat(settledPlacement(surveyed(job, "5 EMPTY"))).isEqualTo("1@n1");
+
+        job.observe(1, TaskState.TASK_STATE_COMPLETE).availability("n1", Node.Availability.DRAIN).settle()
+                .availability("n1", Node.Availability.ACTIVE);
+
+        assertThat(settledPlacement(job.update("v2"))).isEqualTo("1@n2");
+        assertThat(explain(job)).isEmpty();
+    }
+
+    @Test
+    void waitsForAnEngineThatRestarts() {
+        SetNodeState.Builder ready = SetNodeState.newBuilder().setNodeId("n3").setState(NodeState.NODE_STATE_READY);
+        Scenario web = startOnN3(idle(PATH))
+                .commit(Mutation.newBuilder().setSetNodeState(ready.clone().setMessage("the engine does not respond")));
+
+        assertThat(settledPlacement(web.observe(1, TaskState.TASK_STATE_FAILED))).isEqualTo("1@");
+        assertThat(settledPlacement(web.commit(Mutation.newBuilder().setSetNodeState(ready)))).isEqualTo("1@n3");
     }
 
     @Test

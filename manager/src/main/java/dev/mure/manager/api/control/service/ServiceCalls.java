@@ -1,14 +1,12 @@
 package dev.mure.manager.api.control.service;
 
-import com.google.protobuf.Message;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.api.control.Forecaster;
-import dev.mure.manager.api.control.HostPathQuery;
-import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.CreateRun;
@@ -40,7 +38,6 @@ import dev.mure.v1.RevisionView;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
-import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateServiceRequest;
@@ -61,8 +58,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     private final LongSupplier stateClock;
     private final ServiceWatches watches;
     private final ImageResolver images;
-    private final VolumeQuery volumes;
-    private final HostPathQuery paths;
+    private final ExistingDataQuery existingData;
     private final UpdatePlans plans;
 
     /**
@@ -78,8 +74,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         this.stateClock = stateClock;
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
-        this.volumes = new VolumeQuery(agents, reads::stale);
-        this.paths = new HostPathQuery(agents, reads::stale);
+        this.existingData = new ExistingDataQuery(agents, reads::stale);
         this.plans = new UpdatePlans(forecaster, this::update);
     }
 
@@ -92,7 +87,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     false, request.getMessage());
             return request.hasArrival()
                     ? new ImportService(creation, request.getArrival())
-                    : withExistingData(creation, request.getSpec());
+                    : existingData.forService(creation, request.getSpec());
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
@@ -118,12 +113,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
     private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
             throws RejectedException, InterruptedException {
-        return withExistingData(new UpdateService(request, images.resolve(request)), request.getSpec());
-    }
-
-    private <R extends Message> Decision<R> withExistingData(Decision<R> decision, ServiceSpec spec)
-            throws InterruptedException {
-        return volumes.adopting(paths.survey(List.of(spec)).inService(decision), List.of(spec));
+        return existingData.forService(new UpdateService(request, images.resolve(request)), request.getSpec());
     }
 
     private static ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {

@@ -1,28 +1,24 @@
 package dev.mure.manager.api.control.stack;
 
-import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.api.control.HostPathQuery;
-import dev.mure.manager.api.control.VolumeQuery;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.object.ImageValidation;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
 import dev.mure.manager.operations.stack.RestrictedDeployment;
 import dev.mure.manager.operations.stack.RollBackStack;
-import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.Decision;
@@ -44,19 +40,14 @@ import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
-import dev.mure.v1.ServiceSpec;
-import dev.mure.v1.ServiceVersion;
-import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
-import dev.mure.v1.StackStep;
 import dev.mure.v1.StackView;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -68,7 +59,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     private final LongSupplier stateClock;
     private final ImageResolver images;
     private final ClusterReads reads;
-    private final AgentQueries agents;
+    private final ExistingDataQuery existingData;
     private final HostPathQuery paths;
 
     /**
@@ -84,7 +75,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         this.ids = ids;
         this.stateClock = stateClock;
         this.reads = reads;
-        this.agents = agents;
+        this.existingData = new ExistingDataQuery(agents, reads::stale);
         this.paths = new HostPathQuery(agents, reads::stale);
         this.images = new ImageResolver(reads, agents);
     }
@@ -99,7 +90,8 @@ public final class StackCalls implements ControlMethods.MethodGroup {
                 request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
         methods.unary(ControlGrpc.getCheckHostPathsMethod(),
                 request -> paths.run(request.getChecksList()));
-        methods.write(ControlGrpc.getRollBackStackMethod(), this::rollbackWithPaths);
+        methods.write(ControlGrpc.getRollBackStackMethod(), request -> existingData
+                .forRollback(rollback(request, Caller.current()), request.getStack(), stateClock.getAsLong()));
         methods.unary(ControlGrpc.getPlanStackRollbackMethod(), request -> planRollback(request.getRollback()));
         methods.read(ControlGrpc.getListStackDeploymentsMethod(),
                 (request, state) -> new StackViews(state, stateClock.getAsLong()).history(request.getStack()));
@@ -118,63 +110,12 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
         if (!caller.isDeployer()) {
-            return withExistingData(new DeployStack(request, resolveImages(request), ids, caller.describe()),
+            return existingData.forDeployment(new DeployStack(request, resolveImages(request), ids, caller.describe()),
                     request.getStack());
         }
         RestrictedDeployment restricted = new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
         restricted.check(state);
-        return withExistingData(restricted.with(resolveImages(request)), request.getStack());
-    }
-
-    private Decision<DeployStackResponse> withExistingData(Decision<DeployStackResponse> deployment, StackSpec stack)
-            throws InterruptedException {
-        List<ServiceSpec> specs = new ArrayList<>();
-        for (StackService service : stack.getServicesList()) {
-            specs.add(service.getSpec().toBuilder().clearLabels()
-                    .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack.getName())).build());
-        }
-        return new VolumeQuery(agents, reads::stale).adopting(withPaths(deployment, stack), specs);
-    }
-
-    /** Also surveys the services that the deployment may remove, because its rollback would create them again. */
-    private Decision<DeployStackResponse> withPaths(Decision<DeployStackResponse> deployment, StackSpec stack)
-            throws InterruptedException {
-        Map<String, ServiceSpec> specs = memberSpecs(reads.stale(), stack.getName());
-        stack.getServicesList().forEach(service -> specs.put(service.getSpec().getName(), service.getSpec()));
-        return paths.survey(List.copyOf(specs.values())).inStack(stack.getName(),
-                deployment);
-    }
-
-    /** A dry run shows which services the rollback brings back. */
-    private Decision<RollBackStackResponse> rollbackWithPaths(RollBackStackRequest request)
-            throws InterruptedException {
-        Decision<RollBackStackResponse> rollback = rollback(request, Caller.current());
-        ClusterState state = reads.stale();
-        long now = stateClock.getAsLong();
-        ClusterState after;
-        try {
-            after = NextState.of(state, rollback.decide(state, now).mutations(), now);
-        } catch (RejectedException e) {
-            return rollback; // Left to the decision, whose state may be newer.
-        }
-        Map<String, ServiceSpec> specs = memberSpecs(after, request.getStack());
-        StackRollout rollout = after.objectNamed(NamedObject.KindCase.STACK, request.getStack())
-                .orElseGet(NamedObject::getDefaultInstance).getStack().getRollout();
-        for (StackStep step : rollout.getStepsList()) {
-            ServiceVersion target = StackStates.isRollback(rollout) ? step.getBefore() : step.getNext();
-            if (target.hasSpec()) {
-                specs.put(step.getServiceName(), target.getSpec());
-            }
-        }
-        return paths.survey(List.copyOf(specs.values())).inStack(request.getStack(),
-                rollback);
-    }
-
-    private static Map<String, ServiceSpec> memberSpecs(ClusterState state, String stack) {
-        Map<String, ServiceSpec> specs = new TreeMap<>();
-        ServiceViews views = new ServiceViews(state);
-        StackMembers.services(state, stack).forEach(service -> specs.put(service.getName(), views.spec(service)));
-        return specs;
+        return existingData.forDeployment(restricted.with(resolveImages(request)), request.getStack());
     }
 
     private Decision<RollBackStackResponse> rollback(RollBackStackRequest request, Caller caller) {

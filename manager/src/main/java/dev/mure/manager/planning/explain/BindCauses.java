@@ -97,10 +97,12 @@ record BindCauses(ClusterState state) {
                     "; to change nodes instead, scale it to 0, move " + path + ", and scale it up again");
         }
         if (!writable || service.hasGlobal()) {
-            return new Advice("provide " + path + " on " + node + ", or keep the service off that node",
-                    constraintCommand(service, "node.hostname!=" + node));
+            return new Advice(
+                    "provide " + path + " on " + node
+                            + ", unless it is another service's data, or keep the service off that node",
+                    others.isEmpty() ? "" : constraintCommand(service, "node.hostname!=" + node));
         }
-        if (hasSeveralTasks(service)) {
+        if (hasSeveralTasks(service) && !others.isEmpty()) {
             return new Advice("constrain the service to the nodes that have " + path
                     + "; replicas on different nodes do not share it",
                     constraintCommand(service, "node.hostname!=" + node));

@@ -236,7 +236,9 @@ public final class BindLocator {
         }
         Map<String, String> nodes = new TreeMap<>();
         for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
-            if (hasStarted(other) || EffectiveTaskState.mayBeRunning(state, other)) {
+            // A pending task must assume that its predecessor is about to write.
+            if (hasStarted(other)
+                    || (EffectiveTaskState.isUnassigned(task) && EffectiveTaskState.mayBeRunning(state, other))) {
                 dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
             }
         }

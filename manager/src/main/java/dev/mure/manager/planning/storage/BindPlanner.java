@@ -119,7 +119,8 @@ public final class BindPlanner implements Planner {
                     continue;
                 }
                 PathUse left = own.or(() -> unusedContent(task, path)).orElse(null);
-                if (left != null && locator.pathsLeftBehind(task, left.getNodeId(), node.getId()).contains(path)) {
+                if (left != null && !wasMovedByHand(left, node)
+                        && locator.pathsLeftBehind(task, left.getNodeId(), node.getId()).contains(path)) {
                     bySource.computeIfAbsent(left.getNodeId(),
                             id -> PathDeparture.newBuilder().setFromNodeId(id).setFromNodeName(left.getNodeName()))
                             .addPaths(ExpandedSpec.expand(state, task.toBuilder().setNodeId(left.getNodeId()).build(),
@@ -148,9 +149,19 @@ public final class BindPlanner implements Planner {
                     .flatMap(state::node).map(node -> newUse(path, node));
         }
 
+        /** Relies on the survey of the update that has constrained the service to the new node. */
+        private boolean wasMovedByHand(PathUse left, Node node) {
+            PathCopies copies = PathCopies.of(state, service);
+            return isExcluded(left.getNodeId()) && copies.is(left.getNodeId(), left.getPath(), PathCopy.Kind.MISSING)
+                    && copies.is(node.getId(), left.getPath(), PathCopy.Kind.CONTENT);
+        }
+
+        private boolean isExcluded(String nodeId) {
+            return state.node(nodeId).filter(node -> !Constraints.areMet(currentSpec.getPlacement(), node)).isPresent();
+        }
+
         private void addDeparture(Task task, Node node, PathDeparture.Builder departure) {
-            boolean constrained = state.node(departure.getFromNodeId())
-                    .filter(left -> !Constraints.areMet(currentSpec.getPlacement(), left)).isPresent();
+            boolean constrained = isExcluded(departure.getFromNodeId());
             departure.setIntended(
                     departure.getPathsList().stream().allMatch(path -> locator.followsWriters(task, path)));
             for (PathDeparture earlier : departures) {

@@ -298,6 +298,22 @@ class BindMountsTest {
     }
 
     @Test
+    void aDirectoryThatWasMovedByHandGetsNoNote() {
+        Scenario web = surveyed(startOnN3(idle(PATH)).scale(0).settle(), "MISSING 5 MISSING");
+
+        assertThat(settledPlacement(web.update(constrainedTo("n2")).scale(1))).isEqualTo("1@n2");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void theNodeOfARetryIsNotSaidToHaveTheData() {
+        Scenario web = reject(idle(PATH).scale(1), PATH).advance(5_000);
+
+        assertThat(web.placement()).isEqualTo("1@n2");
+        assertThat(explain(web).getFirst().getCommand()).contains("node.hostname==NODE");
+    }
+
+    @Test
     void aForcedUpdateOrAWeekEndsTheNote() {
         Scenario web = startOnN3(idle(PATH)).availability("n3", Node.Availability.DRAIN).settle();
         assertThat(explain(web).getFirst().getCommand()).startsWith("mure node update --availability active n3 && ");

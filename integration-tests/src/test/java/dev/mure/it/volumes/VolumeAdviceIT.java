@@ -1,0 +1,121 @@
+package dev.mure.it.volumes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.SharedEngine;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.docker.HostImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureCli;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.FileTime;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Types the advice for volumes that two engines have, and checks which data the services then see. */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs two engines")
+@Tag("long")
+@Tag("volumes")
+class VolumeAdviceIT {
+
+    @RegisterExtension
+    @Order(1)
+    static final SharedEngine FIRST = new SharedEngine();
+
+    @RegisterExtension
+    @Order(2)
+    static final SharedEngine SECOND = new SharedEngine();
+
+    @RegisterExtension
+    @Order(3)
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2), () -> {
+        HostImages.createWebServer(FIRST.get().api());
+        HostImages.createWebServer(SECOND.get().api());
+        return new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket()));
+    });
+
+    private final MureCli mure = SHARED.get().cli();
+
+    private static String docker(SharedEngine engine) {
+        return "docker -H unix://" + engine.get().socket() + ' ';
+    }
+
+    private void createVolume(SharedEngine engine, String volume, String content) throws IOException {
+        mure.type(docker(engine) + "volume create " + volume).succeeded();
+        Files.writeString(engine.get().volumePath(volume).resolve("file"), content);
+    }
+
+    private static String create(String service, String volume, String flags) {
+        return "service create --name " + service + " --no-resolve-image --update-monitor 1s --mount source=" + volume
+                + ",target=/data " + flags + " httpd:1";
+    }
+
+    /** Types the command that keeps the node's copy. */
+    private void keep(String service, String node) {
+        String explanation = mure.run("explain", service).out();
+        Matcher choice = Pattern.compile("on " + node + ": .*iB, changed .*\\n +to keep it: (.*)").matcher(explanation);
+        assertThat(choice.find()).as(explanation).isTrue();
+        mure.type(choice.group(1)).succeeded();
+    }
+
+    private void awaitContent(String service, String content) {
+        CommandWaits.awaiting(service + " sees the data").untilAsserted(
+                () -> assertThat(mure.run("exec", service, "cat", "/data/file").out()).isEqualTo(content));
+    }
+
+    @Test
+    void aServiceThatStartedEmptyGetsTheRealData() throws IOException {
+        createVolume(FIRST, "dbdata", "real");
+        assertThat(mure.type("mure " + create("db", "dbdata", "--constraint node.hostname==a2")).err())
+                .contains("volume dbdata has data on a1, but the constraints of db exclude that node");
+
+        mure.type("mure service update -d --constraint-rm node.hostname==a2 --constraint-add node.hostname==a1 db")
+                .succeeded();
+        assertThat(mure.run("volume", "move", "--plan", "dbdata", "a1").succeeded()).contains("Displaces: dbdata on a1");
+        keep("db", "a1");
+
+        awaitContent("db", "real");
+    }
+
+    @Test
+    void dockersClientIsRefusedBesideAWriterButNotBesideAReader() throws IOException {
+        createVolume(FIRST, "pages", "stale");
+        Files.setLastModifiedTime(FIRST.get().volumePath("pages").resolve("file"), FileTime.fromMillis(1_000));
+        createVolume(SECOND, "pages", "real");
+        String run = docker(SECOND) + "run -d --network none --name ";
+        mure.type(run + "reader -v pages:/data:ro httpd:2 && " + run + "writer -v pages:/data httpd:2").succeeded();
+        String create = "docker -H \"$MURE_HOST\" " + create("wiki", "pages", "-d");
+
+        assertThat(mure.type(create).err()).contains("run 'docker stop writer' on a2 first");
+        mure.type(docker(SECOND) + "kill writer").succeeded();
+        assertThat(mure.type(create).err()).contains("volume pages exists on a2", "it also exists on a1");
+
+        awaitContent("wiki", "real");
+    }
+
+    @Test
+    void aSplitVolumeIsUnitedBesideOtherData() throws IOException {
+        mure.type("mure " + create("app", "files", "--constraint node.hostname==a1")).succeeded();
+        Files.writeString(FIRST.get().volumePath("files").resolve("file"), "real");
+        mure.type("mure "
+                + create("cron", "files", "-d --constraint node.hostname==a2 --mount source=spool,target=/spool")
+                + " && mure volume release files").succeeded();
+        CommandWaits.awaiting("the split is noted").untilAsserted(
+                () -> assertThat(mure.run("explain", "cron").out()).contains("volume files is not shared"));
+
+        keep("cron", "a1");
+
+        awaitContent("cron", "real");
+        awaitContent("app", "real");
+        assertThat(mure.run("explain", "app", "cron").succeeded()).doesNotContain("not shared");
+    }
+}

@@ -80,7 +80,8 @@ class VolumeAdviceIT {
 
         mure.type("mure service update -d --constraint-rm node.hostname==a2 --constraint-add node.hostname==a1 db")
                 .succeeded();
-        assertThat(mure.run("volume", "move", "--plan", "dbdata", "a1").succeeded()).contains("Displaces: dbdata on a1");
+        assertThat(mure.run("volume", "move", "--plan", "dbdata", "a1").succeeded())
+                .contains("Displaces: dbdata on a1");
         keep("db", "a1");
 
         awaitContent("db", "real");
@@ -102,12 +103,14 @@ class VolumeAdviceIT {
         awaitContent("wiki", "real");
     }
 
+    /** The service that has to stop ignores its stop signal. */
     @Test
     void aSplitVolumeIsUnitedBesideOtherData() throws IOException {
         mure.type("mure " + create("app", "files", "--constraint node.hostname==a1")).succeeded();
         Files.writeString(FIRST.get().volumePath("files").resolve("file"), "real");
         mure.type("mure "
-                + create("cron", "files", "-d --constraint node.hostname==a2 --mount source=spool,target=/spool")
+                + create("cron", "files", "-d --constraint node.hostname==a2 --mount source=spool,target=/spool"
+                        + " --stop-signal WINCH --stop-grace-period 5s")
                 + " && mure volume release files").succeeded();
         CommandWaits.awaiting("the split is noted").untilAsserted(
                 () -> assertThat(mure.run("explain", "cron").out()).contains("volume files is not shared"));

@@ -192,7 +192,9 @@ public final class DataCauses {
         Transfer transfer = new Transfer(volume, keptNodeId, tied.get().getNodeId());
         StringBuilder stop = new StringBuilder("mure service scale");
         StringBuilder start = new StringBuilder("mure service scale");
+        long stopMillis = 0;
         for (Service service : others) {
+            stopMillis = Math.max(stopMillis, ServiceCauses.maxStopMillis(state, service, service.getRevision()));
             stop.append(' ').append(service.getName()).append("=0");
             start.append(' ').append(service.getName()).append('=').append(service.getReplicated().getReplicas());
         }
@@ -200,7 +202,8 @@ public final class DataCauses {
         for (Service user : users) {
             allowCommand(user, transfer.targetId).ifPresent(commands::add);
         }
-        commands.addAll(List.of(stop.toString(), transfer.command()));
+        // Scaling does not wait for the tasks to stop, and the move is refused until they have.
+        commands.addAll(List.of(stop.toString(), "sleep " + Math.ceilDiv(stopMillis, 1_000), transfer.command()));
         // The services start again even if the move is refused.
         return transfer.isPossible() ? String.join(" && ", commands) + "; " + start : "";
     }
@@ -245,7 +248,7 @@ public final class DataCauses {
     }
 
     private static Advice choice(String text, List<String> lines) {
-        return new Advice(text + "; none of the commands that 'mure explain' lists for that deletes anything", "",
+        return new Advice(text + ": 'mure explain' has a command for each copy, and none deletes the other", "",
                 Optional.empty(), lines);
     }
 

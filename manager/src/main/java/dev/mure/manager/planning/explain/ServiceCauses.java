@@ -72,8 +72,7 @@ final class ServiceCauses {
         List<Task> overdue = state.tasksOfService(service.getId())
                 .stream()
                 .filter(task -> !TaskStates.isTerminal(task)
-                        && elapsed >= STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service)
-                                + graceMillis(task))
+                        && elapsed >= maxStopMillis(state, service, task.getRevision()))
                 .toList();
         return overdue.isEmpty() ? Optional.empty() : Optional.of(removalHeldUp(service, overdue));
     }
@@ -101,9 +100,10 @@ final class ServiceCauses {
                         + " shows what is blocking it", "journalctl -u mure-agent"));
     }
 
-    private long graceMillis(Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .map(revision -> StateTime.millis(revision.getTask().getContainer().getStopGracePeriod()))
-                .orElse(0L);
+    /** Returns the time after which a task of the revision that was asked to stop is overdue. */
+    static long maxStopMillis(ClusterState state, Service service, long revision) {
+        long graceMillis = state.revision(service.getId(), revision)
+                .map(found -> StateTime.millis(found.getTask().getContainer().getStopGracePeriod())).orElse(0L);
+        return STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service) + graceMillis;
     }
 }

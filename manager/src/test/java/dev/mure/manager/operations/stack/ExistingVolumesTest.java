@@ -397,7 +397,7 @@ class ExistingVolumesTest {
 
         assertThat(explain().getFirst().getDetails(1)).isEqualTo("  to keep it: mure service update -d --constraint-rm"
                 + " node.id==n1 shop_app && mure service scale shop_db=0"
-                + " && mure volume move --from n1 files n2; mure service scale shop_db=1");
+                + " && sleep 20 && mure volume move --from n1 files n2; mure service scale shop_db=1");
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskInput;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
@@ -104,11 +105,18 @@ public final class AgentStreams {
      * behind input that the task does not read.
      */
     void abortConnection(Task task, String streamId) throws InterruptedException {
-        Status status = agents.tryQuery(task.getNodeId(),
-                AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT).status();
-        if (!status.isOk()) {
-            log.warn("The connection of a disconnected client to task {} may stay open: {}", task.getId(),
-                    status.getDescription());
+        // The client's call is cancelled by now. In its context, gRPC would not send a call to another manager.
+        Context uncancelled = Context.current().fork();
+        Context previous = uncancelled.attach();
+        try {
+            Status status = agents.tryQuery(task.getNodeId(),
+                    AgentQuery.newBuilder().setAbortConnection(streamId).build(), RESPONSE_TIMEOUT).status();
+            if (!status.isOk()) {
+                log.warn("The connection of a disconnected client to task {} may stay open: {}", task.getId(),
+                        status.getDescription());
+            }
+        } finally {
+            uncancelled.detach(previous);
         }
     }
 

@@ -14,28 +14,24 @@ import dev.mure.manager.replication.raft.disk.LogCheck;
 import dev.mure.manager.replication.raft.disk.LogOverlap;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.raft.workarounds.SnapshotReload;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.manager.state.store.UnsupportedEntryException;
-import dev.mure.node.Deadline;
 import dev.mure.node.Directories;
 import dev.mure.node.DurableFiles;
 import dev.mure.v1.Batch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
@@ -102,8 +98,6 @@ final class ReplicatedState extends BaseStateMachine {
                     + " its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
-    /** Shorter than the leader's timeout for the response to a snapshot. */
-    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(20);
 
     private final BatchApplier applier;
     private final EntryCodec codec;
@@ -114,10 +108,6 @@ final class ReplicatedState extends BaseStateMachine {
     private final FatalErrorSignal fatalSignal;
     private final TermIndex appliedBefore;
     private final Observer observer;
-    /** Held from the moment an incoming snapshot replaces the directory until the snapshot is loaded. */
-    private final Semaphore installPermit = new Semaphore(1);
-    /** The thread that has loaded the last incoming snapshot. */
-    private volatile @Nullable Thread loader;
 
     /**
      * Creates the state machine, which Ratis initializes later.
@@ -158,7 +148,6 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void pause() {
         requireInstallable();
-        awaitLoaded();
         snapshots.invalidatePendingWrites();
         if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
             getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -167,14 +156,13 @@ final class ReplicatedState extends BaseStateMachine {
     }
 
     /**
-     * Rejects an incoming snapshot that conflicts with the log by throwing, because Ratis has no hook for that. The
+     * Rejects an incoming snapshot that cannot be installed now by throwing, because Ratis has no hook for that. The
      * leader then resends its snapshot, unless it learns meanwhile that no entries are missing.
      */
     private void requireInstallable() {
         try {
             Path incomingDir = incomingDir();
-            Optional<String> conflict = SnapshotDirectory.findReceived(incomingDir)
-                    .flatMap(new LogOverlap(division())::findConflict);
+            Optional<String> conflict = findConflict(incomingDir);
             if (conflict.isPresent()) {
                 Directories.deleteTree(incomingDir);
                 RuntimeException rejection = new IllegalStateException("snapshot rejected: " + conflict.get());
@@ -186,36 +174,12 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /**
-     * Waits for the previous snapshot to load. Ratis never loads a snapshot that replaces one that is still loading,
-     * and then applies nothing more.
-     */
-    private void awaitLoaded() {
-        try {
-            if (!installPermit.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                log.warn("Previous snapshot from the leader not loaded within {} s; accepting the next",
-                        LOAD_TIMEOUT.toSeconds());
-            }
-            Deadline deadline = Deadline.after(LOAD_TIMEOUT);
-            while (isReloading() && !deadline.isExpired()) {
-                Thread.sleep(1);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private Optional<String> findConflict(Path incomingDir) throws IOException {
+        if (SnapshotReload.isInProgress(division())) {
+            // Ratis would never load this snapshot, and then apply nothing more.
+            return Optional.of("the previous snapshot is still loading");
         }
-    }
-
-    /** Ratis marks a load as done only after {@link #reinitialize} has returned, and has no callback for that. */
-    private boolean isReloading() {
-        Thread thread = loader;
-        return thread != null
-                && Arrays.stream(thread.getStackTrace()).anyMatch(frame -> frame.getMethodName().equals("reload"));
-    }
-
-    private void releaseInstallPermit() {
-        // Leave exactly one permit, even after a failed installation or a wait that timed out.
-        installPermit.drainPermits();
-        installPermit.release();
+        return SnapshotDirectory.findReceived(incomingDir).flatMap(new LogOverlap(division())::findConflict);
     }
 
     /** Ratis does not sync a received snapshot to disk, yet drops the log that the snapshot replaces. */
@@ -239,8 +203,6 @@ final class ReplicatedState extends BaseStateMachine {
             getLifeCycle().transition(LifeCycle.State.STARTING);
             getLifeCycle().transition(LifeCycle.State.RUNNING);
             log.info("Installed the leader's snapshot at {}", installed.position());
-            loader = Thread.currentThread();
-            releaseInstallPermit();
         } catch (IOException e) {
             fatalSignal.raise(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
             throw e;
@@ -440,7 +402,6 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void close() {
         getLifeCycle().checkStateAndClose();
-        releaseInstallPermit();
         observer.onClosed();
     }
 }

@@ -11,8 +11,8 @@ import org.apache.ratis.util.Timestamp;
 
 /**
  * Takes the steps with which Ratis starts an election, without waiting for its timer. Ratis has no API for them, so
- * this class, and no other, uses reflection on Ratis. Raft is safe whenever these steps are taken. Thread-safe: like
- * Ratis, it changes a division only while holding the division's monitor.
+ * this class uses reflection. Raft is safe whenever these steps are taken. Thread-safe: like Ratis, it changes a
+ * division only while holding the division's monitor.
  */
 public final class ElectionControl {
 

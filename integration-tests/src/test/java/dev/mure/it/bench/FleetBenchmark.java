@@ -1,9 +1,11 @@
 package dev.mure.it.bench;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
 import dev.mure.it.browser.Browser;
 import dev.mure.it.cluster.CpuTime;
@@ -18,9 +20,12 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
+import dev.mure.v1.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -216,11 +221,15 @@ final class FleetBenchmark implements Benchmark {
             MureProcess agent = cluster.createUntracked("agent", leader.name(), List.of("--join", leader.address()));
             agent.start();
             await("the new agent").atMost(TIMEOUT).until(() -> managers().stream().map(NodeView::getNode)
-                    .anyMatch(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0));
+                    .anyMatch(node -> node.getName().equals(leader.name())
+                            && node.getState() == NodeState.NODE_STATE_READY
+                            && node.hasSession() && node.getSession().getLostClockMillis() == 0));
             // The task is scheduled on the new agent, which has the fewest tasks.
-            cluster.control().create(Specs.service("on-manager-" + round, MANAGER_HOST_IMAGE, 1));
-            await("the task on the manager's node").atMost(TIMEOUT).until(() -> !cluster.taskProcesses().isEmpty());
+            ObservedService service = new ObservedService(cluster, "on-manager-" + round);
+            cluster.control().create(Specs.service(service.name(), MANAGER_HOST_IMAGE, 1));
+            service.awaitRunning(1, 1);
             fleet.gatherSessions(leader, fleet.size() * LEADER_SESSIONS_PERCENT / 100);
+            checkStartingState(leader, service);
 
             String name = "dead_leader_host_" + round;
             report(name + "_sessions", fleet.sessionsOn(leader));
@@ -240,8 +249,18 @@ final class FleetBenchmark implements Benchmark {
             report(name + "_attempts", fleet.attempts() - attemptsBefore);
             report(name + "_other_tasks_replaced", fleet.startedTasks() - startedBefore - 1);
             host.forEach(MureProcess::kill);
+            // The task's shell stops its child, which SIGKILL would leave behind.
             cluster.taskProcesses().values().stream().flatMap(Set::stream)
-                    .forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
+                    .forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy));
+        }
+
+        /** Fails unless the manager still leads, and its node runs the service's first and only task. */
+        private void checkStartingState(ManagerNode leader, ObservedService service) {
+            Node node = managers().stream().filter(NodeView::getLeader).findFirst().orElseThrow().getNode();
+            assertThat(node.getName()).as("the leader before the fault").isEqualTo(leader.name());
+            List<Task> tasks = service.tasks();
+            assertThat(tasks).as("the task must not be replaced before the fault").hasSize(1);
+            assertThat(tasks.getFirst().getNodeId()).as("the task must be placed on %s", node).isEqualTo(node.getId());
         }
 
         private List<NodeView> managers() {

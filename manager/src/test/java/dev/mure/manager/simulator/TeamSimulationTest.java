@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Dmure.seed=N} the seed of the first. {@code -Dmure.sim.seed=N} replays one history with a readable trace.
  */
 @Isolated("runs its histories on all cores")
+@Tag("ci")
+@Tag("services")
 @Tag("random")
 class TeamSimulationTest {
 

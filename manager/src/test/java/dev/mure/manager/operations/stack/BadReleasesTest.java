@@ -18,8 +18,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -86,8 +88,17 @@ class BadReleasesTest {
                 .flatMap(release -> setups().stream().map(setup -> Arguments.of(release, setup)));
     }
 
+    /** The one setup of the quick build. */
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WORKS")
+    void isRolledBackInAStackWithOneReplica(Release release) throws RejectedException {
+        isRolledBack(release, new Setup(1, Order.START_FIRST, false, true, 20.0));
+    }
+
     @ParameterizedTest
     @MethodSource("badReleases")
+    @Tag("ci")
+    @Tag("services")
     void isRolledBack(Release release, Setup setup) throws RejectedException {
         TrafficScenario site = setup.start();
 
@@ -109,6 +120,8 @@ class BadReleasesTest {
 
     @ParameterizedTest
     @MethodSource("setups")
+    @Tag("ci")
+    @Tag("services")
     void aGoodReleaseIsNotDelayedAndStays(Setup setup) throws RejectedException {
         TrafficScenario site = setup.start();
 

@@ -12,6 +12,7 @@ import dev.mure.v1.PutNode;
 import dev.mure.v1.SetManagerRole;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,6 +121,8 @@ class LivenessPlannerTest {
     @ParameterizedTest(name = "of {0} nodes, {1} lost and {2} others reconnected: down after {3} ms")
     @CsvSource({"155, 1, 29, 5000", "155, 40, 4, 5000", "155, 1, 30, 13000", "155, 40, 5, 13000", "155, 155, 0, 9000",
         "30, 1, 29, 5000", "30, 30, 0, 5000"})
+    @Tag("ci")
+    @Tag("nodes")
     void onlyAStormOrALostManagerOfALargeClusterExtendsTheGracePeriod(int size, int lost, int reconnected,
             long downAfterMillis) {
         Scenario cluster = Scenario.nodes(size).advance(60_000);
@@ -131,6 +134,8 @@ class LivenessPlannerTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("nodes")
     void aNewLeaderWaitsForAgentsThatHaveBackedOff() {
         Scenario cluster = Scenario.nodes(155).advance(60_000).sessionLost("n1").leaderChange();
         assertThat(countDown(cluster.advance(5_999))).isZero();
@@ -139,6 +144,8 @@ class LivenessPlannerTest {
 
     @ParameterizedTest(name = "last worker back after {0} ms: down after {1} ms")
     @CsvSource({"3000, 6000", "8000, 9000"})
+    @Tag("ci")
+    @Tag("nodes")
     void aDeadManagerHostWaitsOnlyAWindowAfterAllWorkersAreBack(long lastBackMillis, long downAfterMillis) {
         Scenario cluster = Scenario.nodes(155).commit(managerRole("n1")).advance(60_000);
         nodes(1, 155).forEach(cluster::sessionLost);
@@ -151,6 +158,8 @@ class LivenessPlannerTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("nodes")
     void agentsThatReconnectSlowlyAfterAFailoverKeepTheirTasks() {
         Scenario web = Scenario.nodes(90).create("v1", 90).settle().advance(60_000).leaderChange();
         nodes(1, 90).forEach(web::sessionLost);
@@ -163,6 +172,8 @@ class LivenessPlannerTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("nodes")
     void anEndlessReconnectStormCannotHideDeadHosts() {
         Scenario cluster = Scenario.nodes(155).advance(60_000);
         nodes(1, 10).forEach(cluster::sessionLost);

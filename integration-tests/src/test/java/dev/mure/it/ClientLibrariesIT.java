@@ -17,6 +17,7 @@ import com.github.dockerjava.api.model.UpdateConfig;
 import com.github.dockerjava.core.DefaultDockerClientConfig;
 import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests Docker client libraries against a follower. */
 @Tag("long")
 @Tag("clients")
+@Order(SharedCluster.POOLED_ORDER)
 class ClientLibrariesIT {
 
     /** The npm package and version to install. */
@@ -137,8 +140,8 @@ class ClientLibrariesIT {
     @Test
     void dockerPyRunsAService() {
         MureCli shell = SHARED.get().cli();
-        assumeTrue(shell.type("python3 -c 'import docker'").exitCode() == 0, "docker-py is not installed");
-        assertThat(shell.type("python3 " + Path.of("src/test/resources/dockerpy.py").toAbsolutePath() + " " + socket())
+        Path script = Path.of("src/test/resources/dockerpy.py").toAbsolutePath();
+        assertThat(shell.type(ThirdPartyTools.program("python3") + " " + script + " " + socket())
                 .succeeded()).isEqualTo("""
                         created with {'Replicated': {'Replicas': 2}}
                         its tasks count: True

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,9 +21,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the event stream while managers are killed. */
 @Tag("ci")
 @Tag("monitoring")
+@Order(SharedCluster.POOLED_ORDER)
 class EventsIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     /** Unique to this class, because the shared cluster retains the events of earlier test classes. */
     private static final String SERVICE = "eventful";
     private static final int CHANGES = 12;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.client.MureClient;
 import dev.mure.client.RolloutEnd;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,9 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the Java client library over TCP ports and Unix sockets. */
 @Tag("long")
 @Tag("clients")
+@Order(SharedCluster.POOLED_ORDER)
 class MureClientIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a notification reaches the real ntfy, although ntfy is down at first and the leader is killed. */
 @Tag("long")
 @Tag("monitoring")
+@Order(SharedCluster.POOLED_ORDER)
 class NotificationsIT {
     private static final String TOPIC = "secret-topic";
     private static final String TOKEN = "tk_0123456789abcdefghijklmnopqrs";

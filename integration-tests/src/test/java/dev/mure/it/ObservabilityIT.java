@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the metrics, health endpoints and request logs of three managers. */
 @Tag("ci")
 @Tag("monitoring")
+@Order(SharedCluster.POOLED_ORDER)
 class ObservabilityIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

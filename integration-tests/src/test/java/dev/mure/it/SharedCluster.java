@@ -2,6 +2,7 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.it.cluster.ManagerRoles;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
@@ -33,6 +34,9 @@ public final class SharedCluster
             AfterAllCallback,
             TestExecutionExceptionHandler {
 
+    /** The {@code @Order} of classes with a pooled cluster. They run first, so that the pool can be emptied early. */
+    public static final int POOLED_ORDER = 0;
+
     /** The shape of pooled clusters; one node is both a manager and an agent. */
     private static final ClusterShape POOLED_SHAPE = new ClusterShape(3, 2, true);
 
@@ -53,7 +57,8 @@ public final class SharedCluster
 
     /**
      * Returns a pooled cluster of three managers and three agents, for classes that change only services and inject
-     * only process faults. Classes use the cluster one at a time, and each starts without services.
+     * only process faults. Classes use the cluster one at a time, and each starts without services. Clients
+     * connect to a follower: see {@link ManagerRoles}. Give the class the {@link #POOLED_ORDER}.
      */
     public static SharedCluster pooled() {
         return new SharedCluster(POOLED_SHAPE, AgentRuntime.Processes::new, Network.Loopback::new, true);
@@ -92,14 +97,26 @@ public final class SharedCluster
 
     @Override
     public void beforeAll(ExtensionContext context) {
+        if (!pooled) {
+            // Even an idle cluster takes CPU time from the others.
+            pool(context).close();
+        }
         ClusterHarness idle = pooled ? pool(context).clusters.poll() : null;
         cluster = idle == null ? ClusterHarness.start(shape, runtime.get(), network.get()) : idle;
         TestImages.addTo(cluster);
+        separateRoles(); // A test instance may create its client before beforeEach.
     }
 
     @Override
     public void beforeEach(ExtensionContext context) {
         get().restore();
+        separateRoles();
+    }
+
+    private void separateRoles() {
+        if (pooled) {
+            ManagerRoles.separate(get());
+        }
     }
 
     @Override
@@ -138,14 +155,16 @@ public final class SharedCluster
                 .computeIfAbsent(ClusterPool.class);
     }
 
-    /** Idle clusters. JUnit closes the pool after all tests have finished. */
+    /** Idle clusters. Closing stops them and leaves the pool usable; JUnit does so after the last test. */
     static final class ClusterPool implements AutoCloseable {
 
         private final Queue<ClusterHarness> clusters = new ConcurrentLinkedQueue<>();
 
         @Override
         public void close() {
-            clusters.forEach(ClusterHarness::close);
+            for (ClusterHarness idle = clusters.poll(); idle != null; idle = clusters.poll()) {
+                idle.close();
+            }
         }
     }
 }

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,9 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code mure top} on a real terminal, provided by {@code script}. */
 @Tag("ci")
 @Tag("monitoring")
+@Order(SharedCluster.POOLED_ORDER)
 class TopIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     /**
      * Prints the terminal settings before and after the command. Drops the leading arguments that would give the
      * command its own session.

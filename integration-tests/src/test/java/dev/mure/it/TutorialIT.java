@@ -21,12 +21,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Follows Docker's rolling update tutorial and the pages before and after it step by step, comparing with the
  * tutorial's output.
  */
-@Order(1)
 @Tag("ci")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class TutorialIT {
 
-    private static final Duration UPDATE_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration UPDATE_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     /** One node is both a manager and an agent, as on the tutorial's hosts. */
     @RegisterExtension

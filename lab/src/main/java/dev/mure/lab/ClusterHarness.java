@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 @Internal
 public final class ClusterHarness implements AutoCloseable {
 
-    /** Maximum time for a cluster to converge after a fault; far above the usual time. */
+    /** The limit for a command, and for a cluster to converge after a fault; far above the usual time. */
     public static final Duration CONVERGENCE_TIMEOUT = Duration.ofMinutes(2);
 
     /** Long, because a JVM that records an AOT cache assembles it at exit. */
@@ -265,6 +265,11 @@ public final class ClusterHarness implements AutoCloseable {
         return members.managers();
     }
 
+    /** Moves a manager to the front of {@link #managers}, so that clients created afterwards try it first. */
+    public void prefer(ManagerNode manager) {
+        members.prefer(manager);
+    }
+
     /** Returns the CLI's {@code --host} value for the agent with this data directory. */
     public String agentHost(String name) {
         return "unix://" + directory.subdirectory(name).resolve("agent.sock");
@@ -362,7 +367,7 @@ public final class ClusterHarness implements AutoCloseable {
                 .findFirst().orElseThrow();
     }
 
-    /** Waits until every manager is reachable and has applied what the leader has, and every agent is ready. */
+    /** Waits until every manager is reachable and has applied what the leader has, and every agent responds. */
     public void awaitReady() {
         members.awaitReady();
     }

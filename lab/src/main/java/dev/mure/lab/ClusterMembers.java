@@ -47,6 +47,13 @@ final class ClusterMembers {
         return manager;
     }
 
+    void prefer(ManagerNode manager) {
+        List<ManagerNode> all = managers();
+        managers.clear();
+        register(manager);
+        all.forEach(this::register);
+    }
+
     void untrack(MureProcess agent) {
         agent.requireDead();
         agents.remove(agent.name());
@@ -147,7 +154,9 @@ final class ClusterMembers {
 
     private Optional<String> firstUnmetCondition() {
         try {
-            return ClusterReadiness.firstUnmetCondition(reader().nodes(), managers.keySet(), agents.keySet())
+            List<NodeView> nodes = reader().nodes();
+            return ClusterReadiness.firstUnmetCondition(nodes, managers.keySet(), agents.keySet())
+                    .or(() -> ClusterReadiness.findPendingAgent(nodes, reader()::isSilent))
                     .or(() -> findLaggingManager(reader().cluster().getIndex()));
         } catch (LabFailure e) {
             return Optional.of("the managers (" + e.getMessage() + ")");

@@ -10,6 +10,8 @@ import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerApi;
 import dev.mure.lab.internal.Internal;
 import dev.mure.v1.CertificateRole;
+import dev.mure.v1.CheckHostPathsRequest;
+import dev.mure.v1.CheckHostPathsResponse;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -19,6 +21,7 @@ import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.TaskView;
 import java.io.IOException;
@@ -66,6 +69,17 @@ public final class ClusterReader {
         return read("GetCluster",
                 GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
                 GetClusterResponse.parser());
+    }
+
+    /**
+     * True if a node's agent fails to respond to a query. The check for a host path is the one query that needs no task
+     * and is never cached. Managers do not send it to a drained node, which therefore never counts as silent.
+     */
+    boolean isSilent(Node node) {
+        CheckHostPathsRequest.Builder request = CheckHostPathsRequest.newBuilder();
+        request.addChecksBuilder().setPath("/nonexistent").addConstraints("node.id==" + node.getId());
+        CheckHostPathsResponse response = read("CheckHostPaths", request.build(), CheckHostPathsResponse.parser());
+        return response.getResults(0).getUnchecked().getCount() > 0;
     }
 
     private <T> T read(String method, MessageLite request, Parser<T> parser) {

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 @SuppressWarnings("InlineMeSuggester")
 public final class MureCli {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     private final Distribution distribution;
     private final Map<String, String> environment;

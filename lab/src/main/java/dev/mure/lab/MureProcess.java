@@ -23,7 +23,7 @@ public final class MureProcess {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
     /** A process that exits by itself may have to start first, which on a busy host takes longer than stopping. */
-    private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration EXIT_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     private final String name;
     private final List<String> command;

@@ -2,6 +2,7 @@ package dev.mure.it.docker;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Network;
 import dev.mure.lab.internal.LoopDisk;
 import dev.mure.lab.internal.TestDirectory;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DockerEngine implements AutoCloseable {
 
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration START_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     /**
      * Implements {@link Trait#NO_CONTROLLERS}: mounts a cgroup tree whose root has no controllers, visible only to the

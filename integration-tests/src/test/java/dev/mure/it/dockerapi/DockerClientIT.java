@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the Docker CLI against a Mure manager, with commands as users would type them. */
 @Tag("long")
 @Tag("docker-api")
+@Order(SharedCluster.POOLED_ORDER)
 class DockerClientIT {
 
     @RegisterExtension

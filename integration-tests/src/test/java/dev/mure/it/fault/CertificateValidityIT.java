@@ -1,7 +1,6 @@
 package dev.mure.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.ObservedService;
@@ -67,10 +66,7 @@ class CertificateValidityIT {
         cluster.join("late");
         assertThat(cluster.cli().run("explain").out()).contains("its root certificate is valid only from")
                 .contains("mure swarm ca --rotate");
-        await("the new node has confirmed that it supports rotation").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
-                .pollInSameThread().until(() -> cluster.cli().run("swarm", "ca", "--rotate", "--quiet"),
-                        result -> !result.err().contains("node late has not yet confirmed"))
-                .succeeded();
+        cluster.cli().run("swarm", "ca", "--rotate", "--quiet").succeeded();
         assertThat(cluster.cli().run("explain").out()).doesNotContain("root certificate");
     }
 

@@ -27,7 +27,7 @@ class ExpiringCertificateIT {
 
     /** A 90-day certificate is renewed between day 45 and day 72. */
     private static final Duration PAST_RENEWAL_TIME = Duration.ofDays(80);
-    private static final Duration TIMEOUT = Duration.ofSeconds(100);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(

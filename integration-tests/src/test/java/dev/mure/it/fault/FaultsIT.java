@@ -9,6 +9,7 @@ import dev.mure.lab.Network;
 import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("long")
 @Tag("raft")
+@Order(SharedCluster.POOLED_ORDER)
 class FaultsIT {
 
     @RegisterExtension

@@ -30,7 +30,7 @@ final class SnapshotInstallFault {
     /** Enough to fill a log segment, so that the next one holds only entries that the follower has missed. */
     private static final int SERVICES_PER_SEGMENT = 4;
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
-    private static final Duration PURGE_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration PURGE_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
     private final ClusterHarness cluster;

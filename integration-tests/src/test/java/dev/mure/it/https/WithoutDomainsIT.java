@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests that a cluster without domains does not load the code that serves them. */
 @Tag("ci")
 @Tag("domains")
+@Order(SharedCluster.POOLED_ORDER)
 class WithoutDomainsIT {
 
     private static final Pattern CLASS_NAME = Pattern.compile("\\w+(\\.\\w+)+");

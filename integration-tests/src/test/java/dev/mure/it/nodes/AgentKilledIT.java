@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests that tasks are unaffected when their agent is killed and restarted. */
 @Tag("ci")
 @Tag("nodes")
+@Order(SharedCluster.POOLED_ORDER)
 class AgentKilledIT {
 
     private static final int REPLICAS = 3;

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * exactly once, no other task may stop, and no acknowledged write may be lost. The killed manager is restarted after
  * each test.
  */
-@Order(1)
 @Tag("raft")
+@Order(SharedCluster.POOLED_ORDER)
 class LeaderKilledDuringUpdateIT {
 
     private static final int REPLICAS = 3;

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests that killed managers restart with their full state, even if all are killed at the same time. */
 @Tag("ci")
 @Tag("raft")
+@Order(SharedCluster.POOLED_ORDER)
 class ManagersKilledIT {
 
     private static final int REPLICAS = 3;

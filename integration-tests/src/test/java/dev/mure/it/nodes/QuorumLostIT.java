@@ -12,6 +12,7 @@ import dev.mure.lab.MureCli;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 @Tag("raft")
+@Order(SharedCluster.POOLED_ORDER)
 class QuorumLostIT {
 
     private static final int UNREACHABLE = 3;

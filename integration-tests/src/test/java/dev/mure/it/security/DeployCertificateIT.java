@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("security")
 class DeployCertificateIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final String COMPOSE_FILE = """
             services:
               web:

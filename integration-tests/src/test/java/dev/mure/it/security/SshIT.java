@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,9 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the CLI through the system's ssh and a real sshd on loopback. The guide's check covers builds and groups. */
 @Tag("ci")
 @Tag("clients")
+@Order(SharedCluster.POOLED_ORDER)
 class SshIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final Path SSHD = Path.of("/usr/sbin/sshd");
 
     @RegisterExtension

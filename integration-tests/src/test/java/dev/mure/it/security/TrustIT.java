@@ -10,6 +10,7 @@ import dev.mure.v1.CertificateRole;
 import dev.mure.v1.NodeState;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests which nodes are admitted to a cluster, and the errors that rejected nodes report. */
 @Tag("long")
 @Tag("security")
+@Order(SharedCluster.POOLED_ORDER)
 class TrustIT {
 
     private static final int WRONG_USAGE = 125;

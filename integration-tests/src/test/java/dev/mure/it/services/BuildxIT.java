@@ -7,6 +7,7 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("images")
 class BuildxIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     /** The images are named after a closed port, so that a lookup in a registry fails. */
     private static final String COMPOSE_FILE = """
             services:

@@ -15,6 +15,7 @@ import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests {@code mure explain} end to end with real failures, whose messages originate in agents and managers. */
 @Tag("long")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class ExplainIT {
 
     private static final String IMAGE = "redis:3.0.6";

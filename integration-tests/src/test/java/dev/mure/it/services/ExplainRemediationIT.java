@@ -9,6 +9,7 @@ import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.Task;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class ExplainRemediationIT {
 
     private static final String CREATE = "mure service create --detach --restart-delay 0s --update-monitor 1s ";

@@ -12,6 +12,7 @@ import dev.mure.lab.RunningCli;
 import dev.mure.v1.Task;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class JobIT {
 
     private static final int COMPLETIONS = 5;

@@ -40,7 +40,7 @@ class RolloutControlIT {
     private static final String OLD_IMAGE = "redis:3.0.6";
     private static final String NEW_IMAGE = "redis:3.0.7";
     private static final String BAD_IMAGE = "redis:bad";
-    private static final Duration CLI_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration CLI_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final int REPLICAS = 3;
 
     @RegisterExtension

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 @Tag("services")
 class RunIT {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
     private static final String BUSYBOX = "/bin/busybox";
 
     @RegisterExtension

@@ -12,6 +12,7 @@ import dev.mure.lab.MureCli;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Task;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests that the leader's real clock starts a scheduled job, and that the next leader does not start it again. */
 @Tag("long")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class ScheduledJobIT {
 
     @RegisterExtension

@@ -3,6 +3,7 @@ package dev.mure.it.services;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
@@ -12,6 +13,8 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +29,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,9 +37,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests logs, exec and port forwarding while managers, agents and clients are killed. */
 @Tag("long")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class TaskStreamsIT {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
@@ -158,7 +163,7 @@ class TaskStreamsIT {
         await().atMost(TIMEOUT).until(() -> !sockets("state listening sport = :" + port).isBlank());
 
         int localPort = FreePorts.next();
-        RunningCli forward = mure.start("forward", "deaf", localPort + ":80");
+        RunningCli forward = cliWithoutSessionOf("deaf").start("forward", "deaf", localPort + ":80");
         connect(localPort).close();
         try (SocketChannel client =
                 SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), localPort))) {
@@ -167,11 +172,29 @@ class TaskStreamsIT {
             await("all buffers are full").atMost(TIMEOUT).during(Duration.ofSeconds(2))
                     .until(() -> client.write(data.clear()) == 0);
             assertThat(openSocketsTo(port)).isNotBlank();
+            assertThat(openSocketsAt(port)).isNotBlank();
 
             forward.kill();
 
             await().atMost(TIMEOUT).untilAsserted(() -> assertThat(openSocketsTo(port)).isBlank());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(openSocketsAt(port)).isBlank());
         }
+    }
+
+    /** Returns a client of a manager that reaches the agent of the service's task only through another manager. */
+    private static MureCli cliWithoutSessionOf(String service) {
+        ClusterHarness cluster = SHARED.get();
+        String nodeId = new ObservedService(cluster, service).runningTasks(1).getFirst().getNodeId();
+        List<Node> nodes = cluster.reader().nodes().stream().map(NodeView::getNode).toList();
+        Node agent = nodes.stream().filter(node -> node.getId().equals(nodeId)).findFirst().orElseThrow();
+        Node other = nodes.stream().filter(Node::hasManager)
+                .filter(node -> !node.getId().equals(agent.getSession().getManagerId())).findFirst().orElseThrow();
+        return cluster.cli(cluster.manager(other.getName()).host());
+    }
+
+    /** Lists the task's ends. */
+    private static String openSocketsAt(int port) {
+        return sockets("state established sport = :" + port);
     }
 
     /** Lists the agent's ends. One that is closed without a reset stays in FIN-WAIT-1, behind its unread data. */

@@ -13,6 +13,7 @@ import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.TaskUsage;
 import dev.mure.v1.UnmeasuredNode;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests end to end that the resource usage of real processes is reported by their agents, through any manager. */
 @Tag("ci")
 @Tag("services")
+@Order(SharedCluster.POOLED_ORDER)
 class UsageIT {
 
     @RegisterExtension

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 class NetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("a1", "a2", "a3");
-    private static final Duration UPDATE_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration UPDATE_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     @RegisterExtension
     static final SharedCluster SHARED =

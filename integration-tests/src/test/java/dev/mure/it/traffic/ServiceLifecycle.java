@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 public record ServiceLifecycle(ClusterHarness cluster, Workload workload, Consumer<String> onStep) {
 
     private static final String NAME = "web";
-    private static final Duration UPDATE_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration UPDATE_TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
     /** The kind of server that the tasks run. */
     public enum Workload {

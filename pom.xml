@@ -49,6 +49,22 @@
       </modules>
     </profile>
     <profile>
+      <!-- Compiles the benchmarks, which the default build leaves out. -->
+      <id>benchmarks</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <testExcludes combine.self="override" />
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- Error Prone and NullAway. CI always uses this profile; it is off by default, because it more than doubles the compile time. -->
       <id>lint</id>
       <build>
@@ -109,10 +125,14 @@
     <!-- Test groups that a plain build leaves out:
            ci         in every run of .ci/run
            long       in the part of .ci/run that has their subject
-           benchmark  print measurements, and run only by hand
+           benchmark  print measurements, and run only by hand, with -Pbenchmarks
          To run such a test by name, add -DexcludedGroups=. Properties given to Maven reach the tests: -Dmure.docker=required fails
          instead of skipping where there is no container engine. Engines are started from the first `dockerd` in the PATH. -->
     <excludedGroups>ci | long | benchmark</excludedGroups>
+    <!-- The output of each test class goes to a file in target/*-reports; .ci/test-summary shows that of failed classes. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- Lists only the unit tests that fail, instead of every class. -->
+    <test.quiet>true</test.quiet>
     <!-- Most test JVMs exit before the C2 compiler pays off. -->
     <first.compiler.only>-XX:TieredStopAtLevel=1</first.compiler.only>
     <test.jvm.flags>${first.compiler.only} -XX:+UseSerialGC -XX:-CreateCoredumpOnCrash -XX:ErrorFile=/dev/stderr
@@ -157,7 +177,6 @@
     <jackson.version>2.21.9</jackson.version>
     <jetty.version>12.1.15</jetty.version>
     <jose4j.version>0.9.7</jose4j.version>
-    <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
@@ -455,11 +474,6 @@
         <version>${lincheck.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
@@ -659,6 +673,12 @@
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
+            <!-- See the profile `benchmarks`. -->
+            <testExcludes>
+              <exclude>**/*BenchmarkTest.java</exclude>
+              <exclude>dev/mure/it/bench/**</exclude>
+              <exclude>dev/mure/it/fleet/**</exclude>
+            </testExcludes>
             <compilerArgs>
               <!-- Disabled: serial (nothing uses Java serialization), processing (reports annotations without a
                    processor), classfile and path (concern only dependencies), this-escape and overloads (noise). -->
@@ -681,6 +701,9 @@
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <statelessTestsetInfoReporter>
+              <disable>${test.quiet}</disable>
+            </statelessTestsetInfoReporter>
             <properties>
               <configurationParameters>${test.concurrency}</configurationParameters>
             </properties>

@@ -38,7 +38,8 @@ class DockerCliCompatibilityTest {
     static void requireDockerCli(@TempDir Path scratch) throws Exception {
         assumeTrue(CLIENT.isPresent(), "no docker");
         String version = docker(scratch, scratch, List.of("--version"));
-        assumeTrue(version.matches("(?s)Docker version (2[3-9]|[3-9]\\d)\\..*"), version);
+        // The client 28 that install-tools provides was built without its version number.
+        assumeTrue(version.matches("(?s)Docker version (2[3-9]|[3-9]\\d|unknown)[.-].*"), version);
     }
 
     static List<SampleStack> samples() throws IOException {

@@ -68,7 +68,8 @@ class DockerTranscriptIT {
 
     @BeforeAll
     static void startAgents() {
-        assumeTrue(SHARED.get().cli().type("docker --version").out().startsWith("Docker version 28."),
+        // The client 28 that install-tools provides was built without its version number.
+        assumeTrue(SHARED.get().cli().type("docker --version").out().matches("(?s)Docker version (28\\.|unknown).*"),
                 "the transcript was recorded with client version 28; other versions print different text");
         for (String node : NODES) {
             HostImages.createBusybox(HOSTS.engine(node).api());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.it.ObservedService;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.docker.HostImages;
+import dev.mure.it.fault.FaultRequirement;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -95,7 +96,7 @@ class DeadNodeIT {
 
     @Test
     void connectionsToAVirtualIpEndUnlessTheTaskIsPinned() {
-        assumeTrue(NamespaceNetwork.canResetConnections());
+        assumeTrue(FaultRequirement.RESET.isAvailable(), FaultRequirement.RESET::toString);
         EngineHosts hosts = new EngineHosts("a1", "a2");
         AgentRuntime runtime = hosts.start();
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 2), runtime, hosts.network())) {

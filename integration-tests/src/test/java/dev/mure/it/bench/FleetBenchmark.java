@@ -115,7 +115,8 @@ final class FleetBenchmark implements Benchmark {
             }
             if (scenario.includes("update")) {
                 run.measureUpdate("update", "web:2");
-                run.measureUpdate("second_update", "web:3");
+                // With a digest, so that nodes are told to pull ahead.
+                run.measureUpdate("second_update", "web:3@sha256:" + "3".repeat(64));
             }
             if (scenario.includes("workers")) {
                 for (int i = 1; i <= SINGLE_NODE_KILLS; i++) {

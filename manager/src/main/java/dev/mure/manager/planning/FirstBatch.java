@@ -1,40 +1,38 @@
 package dev.mure.manager.planning;
 
-import dev.mure.manager.state.spec.PersistentData;
+import dev.mure.v1.Mount;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.SlotProgressOrBuilder;
 import dev.mure.v1.Task;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * The slots that an update starts before any slot is healthy. Their new tasks must run for a short time before further
- * running tasks are replaced, so that a release that crashes early costs one batch at most.
+ * The slots that an update starts before its release has proved itself. Their new tasks must run for a short time before
+ * further running tasks are replaced, so that a release that crashes early costs one batch at most.
  */
 public final class FirstBatch {
 
     private static final long MAX_WAIT_MILLIS = 5_000;
 
     private final long waitMillis;
-    private final Optional<SlotProgress> firstHealthy;
+    /** The state time at which some slot has been healthy for the whole wait. */
+    private final long provenAtMillis;
 
     public FirstBatch(Rollout rollout) {
         boolean waits = RolloutStates.isUnfinishedUpdate(rollout)
                 && StateTime.millis(rollout.getPolicy().getMinHealthy()) == 0;
         waitMillis = waits ? Math.min(MinHealthy.monitorMillis(rollout.getPolicy()), MAX_WAIT_MILLIS) : 0;
-        firstHealthy = rollout.getSlotsList().stream().filter(SlotProgress::getGood)
-                .min(Comparator.comparingLong(SlotProgress::getSettledClockMillis));
+        provenAtMillis = rollout.getSlotsList().stream().filter(SlotProgress::getGood)
+                .mapToLong(slot -> slot.getSettledClockMillis() + waitMillis).min().orElse(Long.MAX_VALUE);
     }
 
     /** Returns how long the slot's new task must run; 0 if the slot is not in the first batch, or nothing waits. */
     public long waitMillis(SlotProgressOrBuilder slot) {
         long started = slot.getStartedClockMillis();
-        boolean startedLater = firstHealthy.isPresent() && started > firstHealthy.get().getStartedClockMillis()
-                && started >= firstHealthy.get().getSettledClockMillis();
-        return started == 0 || startedLater ? 0 : waitMillis;
+        return started > 0 && started < provenAtMillis ? waitMillis : 0;
     }
 
     /** Returns the state time until which a healthy slot's lane is closed to running slots; 0 if it is not closed. */
@@ -54,9 +52,17 @@ public final class FirstBatch {
             return 0;
         }
         Optional<Task> old = MinHealthy.taskAlongside(state, newTask);
-        if (old.isEmpty() || (PersistentData.isUsedBy(state, old.get()) && PersistentData.isUsedBy(state, newTask))) {
+        if (old.isEmpty() || (writesData(state, old.get()) && writesData(state, newTask))) {
             return 0;
         }
         return newTask.getStatus().getRunningClockMillis() + waitMillis;
+    }
+
+    /** Any two tasks that write data are assumed to share it, because different paths may lead to the same files. */
+    private static boolean writesData(ClusterState state, Task task) {
+        return state.revision(task.getServiceId(), task.getRevision()).stream()
+                .flatMap(revision -> revision.getTask().getContainer().getMountsList().stream())
+                .anyMatch(mount -> !mount.getReadOnly() && (mount.getType() == Mount.Type.BIND
+                        || (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty())));
     }
 }

@@ -87,6 +87,11 @@ class ForecastTest {
     }
 
     @Test
+    void includesTheWaitForTheFirstBatch() {
+        assertThat(forecastUpdate(running(3)).durationMillis()).hasValue(5_000 + 5_000);
+    }
+
+    @Test
     void includesTheDelaysAndTheMonitorPeriod() {
         Forecast forecast =
                 forecastUpdate(running(3).updatePolicy(policy -> policy.setDelay(Durations.fromSeconds(10))));

@@ -2,6 +2,9 @@ package dev.mure.manager.planning.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.v1.FailureKind;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.Explanations;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.RolloutTimelines;
@@ -85,6 +88,7 @@ class FirstBatchTest {
         assertThat(web.settleFor(4_000).countRunning("v2")).isEqualTo(2);
         assertThat(view(web).getWaitingForList())
                 .containsExactly("monitoring the first batch: 1s left until the next slot");
+        assertThat(new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).all()).isEmpty();
         assertThat(web.settleFor(1_000).countRunning("v2")).isEqualTo(20);
     }
 
@@ -103,6 +107,7 @@ class FirstBatchTest {
         Scenario web = running(1, Order.START_FIRST).update(FirstBatchTest::v2WithHealthCheck).settleFor(3_000);
         assertThat(view(web).getWaitingForList())
                 .containsExactly("web.1 runs on n1, monitoring the first batch: 2s left");
+        assertThat(new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).all()).isEmpty();
 
         web.observe(1, FAILED).settleFor(60_000);
 
@@ -132,6 +137,28 @@ class FirstBatchTest {
     }
 
     @Test
+    void anOldTaskThatOnlyReadsItsVolumeStays() {
+        Scenario web = running(1, Order.START_FIRST).update(spec -> spec.setContainer(spec.getContainerBuilder()
+                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data")
+                        .setReadOnly(true))));
+
+        web.settleFor(20_000).update(FirstBatchTest::v2WithHealthCheck).settleFor(4_900);
+
+        assertThat(web.countRunning("v1")).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"STOP_FIRST, 1, 5", "STOP_FIRST, 4, 10", "START_FIRST, 1, 10", "START_FIRST, 4, 10"})
+    void theEstimateIncludesTheWait(Order order, int replicas, long seconds) {
+        Scenario web = running(replicas, order).updatePolicy(update -> update.setMonitor(Durations.fromSeconds(5)))
+                .update(FirstBatchTest::v2WithHealthCheck);
+
+        assertThat(view(web).getEstimate()).isEqualTo(Durations.fromSeconds(seconds));
+        assertThat(web.settleFor(seconds * 1_000 - 100).update()).startsWith("updating");
+        assertThat(web.settleFor(100).update()).startsWith("completed");
+    }
+
+    @Test
     void aRollbackDoesNotWait() {
         Scenario web = running(4, Order.STOP_FIRST).update("v2").settleFor(20_000);
 
@@ -154,6 +181,16 @@ class FirstBatchTest {
         web.update("v2").settleFor(3_000).observe(1, FAILED).settleFor(3_000).observe(2, FAILED).settleFor(60_000);
 
         assertThat(web.countRunning("v1")).isEqualTo(2);
+    }
+
+    @Test
+    void aRetriedSlotStaysInTheFirstBatch() {
+        Scenario web = running(6, Order.STOP_FIRST)
+                .updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2");
+
+        web.fail(2, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE).settleFor(4_900);
+
+        assertThat(web.countRunning("v2")).isEqualTo(2);
     }
 
     @Test

@@ -48,7 +48,7 @@ public final class MinHealthy {
     }
 
     /** Returns another task that serves in the same slot. */
-    static Optional<Task> taskAlongside(ClusterState state, Task task) {
+    public static Optional<Task> taskAlongside(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
                 .filter(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.mayBeRunning(state, other)

@@ -2,10 +2,10 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
-import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.rollout.FirstBatch;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;

@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.CurrentSpec;
-import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.planning.QuietSlots;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;

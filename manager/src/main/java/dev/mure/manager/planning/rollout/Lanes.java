@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.FirstBatch;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;

@@ -107,7 +107,7 @@ public final class RunData {
                 && other.getMeta().getCreatedVersion() < run.getMeta().getCreatedVersion();
     }
 
-    private static List<DataClaim> claims(ClusterState state, Task task, Predicate<Mount> filter) {
+    static List<DataClaim> claims(ClusterState state, Task task, Predicate<Mount> filter) {
         TaskSpec.Builder selected = TaskSpec.newBuilder();
         state.revision(task.getServiceId(), task.getRevision()).ifPresent(revision -> selected.getContainerBuilder()
                 .addAllMounts(revision.getTask().getContainer().getMountsList().stream().filter(filter).toList()));

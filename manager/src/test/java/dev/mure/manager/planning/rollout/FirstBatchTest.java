@@ -2,13 +2,13 @@ package dev.mure.manager.planning.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.v1.FailureKind;
-import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.explain.Explanations;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.RolloutTimelines;
 import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.v1.FailureKind;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
@@ -136,15 +136,31 @@ class FirstBatchTest {
         assertThat(web.settleFor(100).countRunning("v2")).isEqualTo(2);
     }
 
-    @Test
-    void anOldTaskThatOnlyReadsItsVolumeStays() {
-        Scenario web = running(1, Order.START_FIRST).update(spec -> spec.setContainer(spec.getContainerBuilder()
-                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data")
-                        .setReadOnly(true))));
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # type, old source, new source, read-only, old tasks that stay
+            VOLUME, data,                 data,                 false, 0
+            VOLUME, data,                 data,                 true,  1
+            VOLUME, data,                 other,                false, 1
+            VOLUME, data-{{.Task.ID}},    data-{{.Task.ID}},    false, 1
+            BIND,   /srv/db,              /srv/db/main,         false, 0
+            BIND,   /srv/db,              /srv/db,              true,  1
+            BIND,   /srv/one,             /srv/two,             false, 1
+            BIND,   /var/run/docker.sock, /var/run/docker.sock, false, 1
+            BIND,   /etc/localtime,       /etc/localtime,       false, 1
+            """)
+    void onlyDataThatBothTasksWriteIsShared(Mount.Type type, String oldSource, String newSource, boolean readOnly,
+            int staying) {
+        Mount.Builder mount = Mount.newBuilder().setType(type).setTarget("/data").setReadOnly(readOnly);
+        Scenario web = running(1, Order.START_FIRST)
+                .update(spec -> spec.setContainer(spec.getContainerBuilder().addMounts(mount.setSource(oldSource))))
+                .settleFor(10_000);
 
-        web.settleFor(20_000).update(FirstBatchTest::v2WithHealthCheck).settleFor(4_900);
+        web.update(spec -> v2WithHealthCheck(spec)
+                .setContainer(spec.getContainerBuilder().setMounts(0, mount.setSource(newSource)))).settleFor(4_900);
 
-        assertThat(web.countRunning("v1")).isEqualTo(1);
+        assertThat(web.countRunning("v2")).isEqualTo(1);
+        assertThat(web.countRunning("v1")).isEqualTo(staying);
     }
 
     @ParameterizedTest

@@ -1,6 +1,9 @@
-package dev.mure.manager.planning;
+package dev.mure.manager.planning.rollout;
 
-import dev.mure.v1.Mount;
+import dev.mure.manager.planning.MinHealthy;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.storage.SharedData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
@@ -52,17 +55,9 @@ public final class FirstBatch {
             return 0;
         }
         Optional<Task> old = MinHealthy.taskAlongside(state, newTask);
-        if (old.isEmpty() || (writesData(state, old.get()) && writesData(state, newTask))) {
+        if (old.isEmpty() || SharedData.isWrittenByBoth(state, old.get(), newTask)) {
             return 0;
         }
         return newTask.getStatus().getRunningClockMillis() + waitMillis;
-    }
-
-    /** Any two tasks that write data are assumed to share it, because different paths may lead to the same files. */
-    private static boolean writesData(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision()).stream()
-                .flatMap(revision -> revision.getTask().getContainer().getMountsList().stream())
-                .anyMatch(mount -> !mount.getReadOnly() && (mount.getType() == Mount.Type.BIND
-                        || (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty())));
     }
 }

@@ -38,6 +38,8 @@ import java.util.stream.Collectors;
  * <p>Also reports the time between consecutive new tasks reaching RUNNING, and the control latency: the time, in the
  * engine's own records, from the start of a new container until the call that stops the next old one arrives. The
  * cluster needs that time to observe, commit, decide and dispatch.
+ *
+ * <p>{@link RealisticUpdate} is the case with a pull and a health check.
  */
 final class RollingUpdateBenchmark implements Benchmark {
 
@@ -52,7 +54,15 @@ final class RollingUpdateBenchmark implements Benchmark {
     }
 
     @Override
+    public List<String> flags() {
+        return List.of("--realistic", "--no-swarm");
+    }
+
+    @Override
     public JsonObject run(CommandLineOptions options) throws Exception {
+        if (options.has("--realistic")) {
+            return RealisticUpdate.run(options.number("--rounds", 3), !options.has("--no-swarm"));
+        }
         int tasks = options.number("--tasks", 10);
         int parallelism = options.number("--parallelism", 1);
         Rounds rounds = new Rounds(options.number("--warm-up", 5), options.number("--rounds", 5));

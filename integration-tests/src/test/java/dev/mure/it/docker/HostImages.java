@@ -1,6 +1,7 @@
 package dev.mure.it.docker;
 
 import com.google.protobuf.ByteString;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,7 +62,7 @@ public final class HostImages {
                 """;
         for (String tag : List.of("1", "2")) {
             engine.importImage("httpd", tag,
-                    archive(tag, List.of("sh", "cat", "chmod", "httpd", "mkdir"), "/bin/busybox"),
+                    archive(tag, List.of("sh", "cat", "chmod", "httpd", "mkdir", "tar"), "/bin/busybox"),
                     List.of("sh", "-c", script), 80);
         }
     }
@@ -105,6 +106,18 @@ public final class HostImages {
         try {
             engine.importImage("postgres", "17", run(List.of("./postgres-image")),
                     List.of("docker-entrypoint.sh", "postgres"), 5432);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Creates {@code etcd:3}. Its programs are linked statically. */
+    public static void createEtcd(EngineApi engine) {
+        Path programs = ThirdPartyTools.program("etcd").getParent();
+        try {
+            engine.importImage("etcd", "3",
+                    run(List.of("tar", "-C", programs + "/..", "-cf", "-", "bin/etcd", "bin/etcdctl")),
+                    List.of("etcd"), 2379);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -56,7 +56,7 @@ class DockerDocsIT {
     @Test
     void eachRecipeWorksAlone() throws IOException {
         ManualShell.run(cli, ManualPage.of("tutorial.md").only("With Docker").steps());
-        for (ManualPage recipe : ManualPage.of("recipes.md").sections()) {
+        for (ManualPage recipe : ManualPage.of("recipes.md").without("on three nodes").sections()) {
             runAndAssertCleanedUp(recipe.steps());
         }
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A Docker Swarm of two private engines, a manager and a worker, on the hosts of a cluster's agents. It is shut down
+ * A Docker Swarm of private engines, a manager and its workers, on the hosts of a cluster's agents. It is shut down
  * together with that cluster.
  */
 public final class RealSwarm {
@@ -23,17 +23,36 @@ public final class RealSwarm {
     public static final String MANAGER = "a1";
     public static final String WORKER = "a2";
 
-    private final EngineHosts hosts = new EngineHosts(MANAGER, WORKER);
+    private final List<String> workers;
+    private final EngineHosts hosts;
+
+    public RealSwarm() {
+        this(List.of(WORKER));
+    }
+
+    public RealSwarm(List<String> workers) {
+        this.workers = workers;
+        this.hosts = new EngineHosts(nodes().toArray(String[]::new));
+    }
+
+    public List<String> nodes() {
+        return Stream.concat(Stream.of(MANAGER), workers.stream()).toList();
+    }
+
+    public DockerEngine engine(String node) {
+        return hosts.engine(node);
+    }
 
     /** Starts the engines, forms the swarm, and returns the runtime for the agents. */
     public AgentRuntime start() {
         AgentRuntime runtime = hosts.start();
         try {
-            List.of(MANAGER, WORKER).forEach(hosts::shareMounts);
+            nodes().forEach(hosts::shareMounts);
             String address = network().host(MANAGER).address();
             // A long heartbeat period, so that a busy host does not get a node marked down.
             docker("swarm init --dispatcher-heartbeat 30s --advertise-addr " + address);
-            docker(WORKER, "swarm join --token " + docker("swarm join-token -q worker") + " " + address);
+            String token = docker("swarm join-token -q worker");
+            workers.forEach(worker -> docker(worker, "swarm join --token " + token + " " + address));
             return runtime;
         } catch (AssertionError | RuntimeException e) {
             network().close();

@@ -1,0 +1,93 @@
+package dev.mure.it.services;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.SharedEngine;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureCli;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Runs a service with a writable bind mount on one of two nodes, which both have the path. */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
+@Tag("long")
+@Tag("volumes")
+class BindMountIT {
+
+    @RegisterExtension
+    @Order(1)
+    static final SharedEngine FIRST = new SharedEngine();
+
+    @RegisterExtension
+    @Order(2)
+    static final SharedEngine SECOND = new SharedEngine();
+
+    @RegisterExtension
+    @Order(3)
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2),
+            () -> new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket())));
+
+    private final ClusterHarness cluster = SHARED.get();
+    private final MureCli mure = cluster.cli();
+
+    @Test
+    void staysOnItsNodeUntilADrainWhichIsReported() throws IOException {
+        Path data = Files.createDirectory(cluster.directory().resolve("data"));
+        MureCli docker = mure.with("DOCKER_HOST", cluster.awaitLeader().host());
+        docker.type(
+                "docker service create -d --name db --update-monitor 1s --restart-delay 0s --mount type=bind,source="
+                        + data + ",target=/data redis:3.0.6")
+                .succeeded();
+        String home = awaitNewTask("").getNodeName();
+        mure.type("mure service create -d --name load --constraint node.hostname==" + home + " redis:3.0.6")
+                .succeeded();
+
+        docker.type("docker service update --env-add A=1 db").succeeded();
+        TaskView task = awaitNewTask("");
+        assertThat(task.getNodeName()).isEqualTo(home);
+
+        DockerEngine engine = home.equals("a1") ? FIRST.get() : SECOND.get();
+        engine.simulatePowerFailure();
+        engine.restart();
+        task = awaitNewTask(task.getTask().getId());
+        assertThat(task.getNodeName()).isEqualTo(home);
+
+        assertThat(mure.type("mure node update --availability drain " + home).err())
+                .contains(data + " will not move with it");
+        task = awaitNewTask(task.getTask().getId());
+        String notice =
+                "db.1 started on " + task.getNodeName() + ", but " + data + " on " + home + " did not move with it";
+        assertThat(mure.type("mure events --since 1h --until 0s").succeeded()).contains(notice);
+        List<String> advice = List.of("mure node update --availability active " + home,
+                "mure service update --constraint-add node.hostname==" + home + " db");
+        assertThat(mure.type("mure explain db").out().replaceAll("\\s+", " ")).contains(notice,
+                String.join(" && ", advice));
+
+        advice.forEach(command -> mure.type(command).succeeded());
+        assertThat(awaitNewTask(task.getTask().getId()).getNodeName()).isEqualTo(home);
+        assertThat(mure.type("mure explain db").succeeded()).doesNotContain(data.toString());
+    }
+
+    private TaskView awaitNewTask(String oldId) {
+        return CommandWaits.awaiting("a new task runs").until(() -> cluster.control().tasks("db").stream()
+                .filter(view -> view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING
+                        && !view.getTask().getId().equals(oldId))
+                .findFirst(), Optional::isPresent).orElseThrow();
+    }
+}

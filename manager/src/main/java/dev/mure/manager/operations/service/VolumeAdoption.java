@@ -94,7 +94,8 @@ public final class VolumeAdoption {
         List<Mutation> mutations = new ArrayList<>(records);
         mutations.addAll(result.mutations());
         if (!unrecorded.isEmpty()) {
-            warnings.addAll(VolumeGroups.warnings(NextState.of(state, mutations, nowMillis), unrecorded));
+            warnings.addAll(VolumeGroups.warnings(NextState.of(state, mutations, nowMillis), unrecorded,
+                    StackLabel.stackOf(specs.getFirst().getLabelsList())));
         }
         return warnings.isEmpty()
                 ? result

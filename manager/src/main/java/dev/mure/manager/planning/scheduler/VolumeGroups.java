@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
@@ -61,8 +62,12 @@ public final class VolumeGroups {
         this.nodes = nodes;
     }
 
-    /** Returns a warning for each group that shares one of the new volumes, and fits on no node. */
-    public static List<String> warnings(ClusterState state, Set<String> newVolumes) {
+    /**
+     * Returns a warning for each group that shares one of the new volumes, and fits on no node.
+     *
+     * @param stack that of the request; the services of others are not named, because a deployer may not see them
+     */
+    public static List<String> warnings(ClusterState state, Set<String> newVolumes, Optional<String> stack) {
         VolumeGroups groups = new VolumeGroups(state, new DataLocator(state),
                 ClusterCapacity.candidates(state).stream().map(node -> NodeCapacity.of(state, node)).toList());
         List<String> warnings = new ArrayList<>();
@@ -71,7 +76,11 @@ public final class VolumeGroups {
                     .filter(volume -> volume.getValue().size() > 1).map(Map.Entry::getKey).filter(newVolumes::contains)
                     .toList();
             if (!shared.isEmpty() && groups.nodesThatFit(group).isEmpty()) {
-                List<String> names = group.members.stream().map(member -> member.client().name()).sorted().toList();
+                List<String> names = group.members.stream().map(member -> member.client().service())
+                        .map(service -> stack.isEmpty() || StackLabel.belongsTo(service.getLabelsList(), stack.get())
+                                ? service.getName()
+                                : "services outside the stack")
+                        .distinct().sorted().toList();
                 warnings.add("no node fits all of " + String.join(", ", names) + ", so they may get separate copies of"
                         + " volume " + String.join(", ", shared) + ", or wait for it: let their constraints,"
                         + " reservations and other data allow one node, or use network storage");

@@ -387,6 +387,15 @@ class ExistingVolumesTest {
     }
 
     @Test
+    void theWarningNamesNoServiceOutsideTheStack() throws RejectedException {
+        shop.createStandalone("secret", "app:1", mounting("files", on("n1").andThen(spec -> spec.clearLabels())))
+                .service("cron", "cron:1", mounting("files", on("n2")));
+
+        assertThat(deploy()).singleElement().asString()
+                .startsWith("no node fits all of services outside the stack, shop_cron,");
+    }
+
+    @Test
     void aServiceWithFurtherDataStaysAndTheKeptCopyMovesToIt() throws RejectedException {
         shop.cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
         shop.service("app", "app:1", mounting("files", on("n1"))).service("db", "db:1", spec -> {

@@ -9,6 +9,7 @@ import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import dev.mure.v1.ExplainRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
@@ -115,6 +116,8 @@ class VolumeAdviceIT {
         CommandWaits.awaiting("the split is noted").untilAsserted(
                 () -> assertThat(mure.run("explain", "cron").out()).contains("volume files is not shared"));
 
+        assertThat(SHARED.get().control().control().explain(ExplainRequest.newBuilder().setSkipMeasuring(true).build())
+                .toString()).contains("files (not measured)");
         keep("cron", "a1");
 
         awaitContent("cron", "real");

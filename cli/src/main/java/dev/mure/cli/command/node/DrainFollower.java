@@ -123,7 +123,8 @@ final class DrainFollower {
         try {
             List<String> lines = new ArrayList<>();
             for (Explanation explanation : invocation.client()
-                    .call(ExplainRequest.newBuilder().addSubjects(id).build(), ExplainResponse.getDefaultInstance())
+                    .call(ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build(),
+                            ExplainResponse.getDefaultInstance())
                     .getExplanationsList()) {
                 if (explanation.getCause().equals(DRAIN_CAUSE)) {
                     lines.addAll(explanation.getDetailsList());

@@ -84,7 +84,8 @@ final class DetailPoller implements AutoCloseable {
         }
         poll(tasks.build(), ListTasksResponse.getDefaultInstance(), POLL_INTERVAL, Details::withTasks);
         poll(usage.build(), GetUsageResponse.getDefaultInstance(), POLL_INTERVAL, Details::withUsage);
-        poll(ExplainRequest.newBuilder().addSubjects(subject.id()).build(), ExplainResponse.getDefaultInstance(),
+        poll(ExplainRequest.newBuilder().addSubjects(subject.id()).setSkipMeasuring(true).build(),
+                ExplainResponse.getDefaultInstance(),
                 POLL_INTERVAL, Details::withExplanations);
     }
 

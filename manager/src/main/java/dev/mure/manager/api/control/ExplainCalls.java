@@ -55,10 +55,12 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getExplainMethod(), request -> {
             Optional<ClusterState> current = tryLinearizableRead();
             ClusterState state = current.orElseGet(reads::stale);
-            // Without a leader, agents have no sessions.
-            VolumeSurvey survey =
-                    current.isPresent() ? volumes.run(DataCauses.volumesToSurvey(state)) : VolumeSurvey.NONE;
-            List<Explanation> found = explain(request, state, survey);
+            List<Explanation> found = explain(request, state, VolumeSurvey.NONE);
+            // Measuring reads whole directory trees, and needs agents that have sessions.
+            if (current.isPresent() && !request.getSkipMeasuring()
+                    && found.stream().anyMatch(DataCauses::needsSurvey)) {
+                found = explain(request, state, volumes.run(DataCauses.volumesToSurvey(state)));
+            }
             return (current.isPresent() ? Freshness.LINEARIZABLE : Freshness.stale(reads.leaderlessSince()))
                     .stamp(ExplainResponse.newBuilder()
                             .addAllExplanations(found.stream().limit(MAX_EXPLANATIONS).toList())

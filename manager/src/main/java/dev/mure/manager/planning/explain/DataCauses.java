@@ -14,6 +14,7 @@ import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.placement.Constraints;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
@@ -55,6 +56,12 @@ public final class DataCauses {
         this.survey = survey;
         this.moves = new MoveCauses(state);
         this.locator = new DataLocator(state);
+    }
+
+    /** True if the explanation's advice may depend on what the nodes have. */
+    public static boolean needsSurvey(Explanation explanation) {
+        return explanation.getCause().equals(ProblemKind.DATA_ELSEWHERE.code())
+                || explanation.getCause().equals(ProblemKind.VOLUME_SPLIT.code());
     }
 
     /** Returns the volumes for which the advice depends on what the nodes have. */

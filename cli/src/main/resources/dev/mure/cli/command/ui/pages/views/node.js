@@ -117,7 +117,10 @@ function NodeDetails({ node, index }) {
   const usage = useUsage({ node: id }, tasks);
   const view = useQuery((signal) => call('ListNodes', { ids: [id], ...STALE }, signal), [index]).data?.nodes?.[0];
   const taskList = useQuery((signal) => call('ListTasks', { nodes: [id], withSpec: true, ...STALE }, signal), [node]).data;
-  const explainResponse = useQuery((signal) => explanation && call('Explain', { subjects: [id] }, signal), [node]).data;
+  const explainResponse = useQuery(
+    (signal) => explanation && call('Explain', { subjects: [id], skipMeasuring: true }, signal),
+    [node],
+  ).data;
   const services = groupByService(taskList?.tasks ?? [], usage);
   const state = nodeState(node);
   const actionKinds = [node.agent && (node.availability === 'ACTIVE' ? 'DRAIN_NODE' : 'ACTIVATE_NODE'), state === 'down' && 'REMOVE_NODE'];

@@ -69,7 +69,7 @@ function ServiceDetails({ snapshot }) {
   const showTaskLog = (task) => setShownLog({ task });
   const usage = useUsage({ service: id }, tasks.length);
   const explainResponse = useQuery(
-    (signal) => (summary.moreExplanations ? call('Explain', { subjects: [id] }, signal) : undefined),
+    (signal) => (summary.moreExplanations ? call('Explain', { subjects: [id], skipMeasuring: true }, signal) : undefined),
     [summary],
   ).data;
   const explanations = (summary.moreExplanations && explainResponse?.explanations) || (summary.explanation ? [summary.explanation] : []);

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,9 +63,10 @@ class SourceTreeArchitectureTest {
     @Test
     void slowTestsHaveADocumentedSubject() throws IOException {
         String page = Files.readString(Path.of("../docs/developers/testing.md"));
-        String sentence = page.split("The subjects are ", 2)[1].split("\\.", 2)[0];
-        String subjects = sentence.replace("`", "").replaceAll(",\\s", "|");
-        Pattern slowTag = Pattern.compile("@Tag\\(\"(ci|long-\\d)\"");
+        String table = page.split("Subjects of its long tests", 2)[1].split("\n\n", 2)[0];
+        String subjects = Pattern.compile("`([a-z-]+)`").matcher(table).results().map(subject -> subject.group(1))
+                .collect(Collectors.joining("|"));
+        Pattern slowTag = Pattern.compile("@Tag\\(\"(ci|long)\"");
         Pattern subjectTag = Pattern.compile("@Tag\\(\"(" + subjects + ")\"");
 
         for (String path : repository.paths()) {

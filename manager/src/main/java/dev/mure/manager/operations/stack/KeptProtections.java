@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -123,7 +124,7 @@ final class KeptProtections {
             String flag = unprotected.getPath().equals(change.path())
                     ? DomainLabels.updateFlag(spec.getLabelsList(), change.address(), DomainText.format(unprotected))
                     : "--domain-rm " + ShellQuoting.quote(change.address());
-            warn(step, "domain " + change.address() + " keeps " + change.lostOptions()
+            StackStates.addRollbackWarning(step, "domain " + change.address() + " keeps " + change.lostOptions()
                     + ": an admin can remove that with: mure service update " + flag + ' ' + step.getServiceName());
         }
         if (change.losesPassword() && !hasStarted()) {
@@ -166,14 +167,8 @@ final class KeptProtections {
         String owner = ServiceDomain.ownerOf(state, change.before()).orElseThrow().getName();
         for (StackStep.Builder step : rollback.getStepsBuilderList()) {
             if (change.isLoss() && step.getServiceName().equals(owner)) {
-                warn(step, change.warning());
+                StackStates.addRollbackWarning(step, change.warning());
             }
-        }
-    }
-
-    private static void warn(StackStep.Builder step, String warning) {
-        if (!step.getRollbackWarningsList().contains(warning)) {
-            step.addRollbackWarnings(warning);
         }
     }
 }

@@ -57,7 +57,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         KeptProtections.addTo(rollback, pending);
         target = rollback.build();
         if (policy.isPresent()) {
-            policy.get().checkRollback(target);
+            requireAllowed(policy.get(), target);
         }
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
@@ -81,6 +81,18 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
                 .addAllJobs(targets.history().jobsSince(returnsTo))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
+    }
+
+    private void requireAllowed(DeployPolicy policy, StackRollout target) throws RejectedException {
+        try {
+            policy.checkRollback(target);
+        } catch (RejectedException rejection) {
+            boolean skipsDeployments =
+                    toDeployment == 0 && target.getReturnsTo() > 0 && !StackStates.isRollback(target);
+            throw skipsDeployments
+                    ? rejection.withPrefix("the last good deployment is " + target.getReturnsTo())
+                    : rejection;
+        }
     }
 
     private static RollBackStackResponse.Builder unchanged(ClusterState pending, StackRollout last) {

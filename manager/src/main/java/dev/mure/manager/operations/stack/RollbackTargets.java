@@ -25,6 +25,7 @@ import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStepOrBuilder;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * Chooses what a rollback of a stack restores. Every result is a rollout whose steps have the target in {@code before},
@@ -55,8 +57,8 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
     }
 
     /**
-     * Returns the rollback of a deployment: the deployment itself, unless undoing it would restore a bad release.
-    * It then returns to the newest earlier deployment that has none, if there is one.
+     * Returns the rollback of a deployment: the deployment itself, unless undoing it would restore a bad release. It
+     * then returns to the last good deployment or, if that is impossible, to each such service's last good release.
      *
      * @param scope the scope within which the steps must stay; empty for an admin
      */
@@ -64,47 +66,66 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
         if (StackStates.isRollback(deployment) || deployment.getReturnsTo() > 0) {
             return deployment;
         }
-        StackRollout.Builder corrected = deployment.toBuilder();
-        corrected.getStepsBuilderList().forEach(this::skipFailedManualUpdate);
-        StackRollout rollback = corrected.build();
-        if (rollback.getStepsList().stream().anyMatch(this::restoresBadRelease)) {
-            rollback = history().lastGoodBefore(deployment).map(earlier -> retarget(deployment, earlier))
-                    .orElse(rollback);
+        StackRollout direct = withGoodReleases(deployment, this::isFailedManualUpdate);
+        StackRollout perService = withGoodReleases(direct, ReleaseHistory::isBad);
+        StackRollout best = perService;
+        if (direct.getStepsList().stream().anyMatch(step -> restored(step, ReleaseHistory::isBad).isPresent())) {
+            best = history().lastGoodBefore(deployment).map(earlier -> retarget(deployment, earlier)).orElse(best);
         }
-        return scope.isEmpty() || rollback.equals(deployment) || isAllowed(rollback, scope.get())
-                ? rollback
-                : deployment;
+        if (scope.isEmpty() || best.equals(deployment) || isAllowed(best, scope.get())) {
+            return best;
+        }
+        if (!perService.equals(deployment) && isAllowed(perService, scope.get())) {
+            return perService;
+        }
+        // The policy refuses the best one, but an unfinished deployment must end in any case.
+        return StackStates.isInProgress(deployment) ? withBadReleaseWarnings(deployment) : best;
     }
 
-    /** Aims the step at the last good release, if the deployment found one that was set by hand and never worked. */
-    private void skipFailedManualUpdate(StackStep.Builder step) {
-        Optional<Service> service = state.serviceByName(step.getServiceName())
-                .filter(found -> !found.hasJob() && step.getTouched() && !step.getFilesOnly());
-        Optional<Revision> before =
-                service.flatMap(found -> state.revision(found.getId(), step.getBefore().getRevision()));
-        ServiceSpec spec = step.getBefore().getSpec();
-        if (before.isEmpty() || (spec.hasReplicated() && spec.getReplicated().getReplicas() == 0)) {
-            return;
+    /** Aims each step that would restore an unwanted release at the last good release before that. */
+    private StackRollout withGoodReleases(StackRollout deployment, BiPredicate<ReleaseHistory, Revision> unwanted) {
+        StackRollout.Builder rollback = deployment.toBuilder();
+        for (StackStep.Builder step : rollback.getStepsBuilderList()) {
+            ServiceSpec spec = step.getBefore().getSpec();
+            if (spec.hasGlobal() || spec.getReplicated().getReplicas() > 0) {
+                restored(step, unwanted).flatMap(revision -> releasesOf(revision).lastGoodBefore(revision)).ifPresent(
+                        good -> setRevision(step.getBeforeBuilder(), TargetPorts.of(good).applyTo(spec), good));
+            }
         }
-        ReleaseHistory releases = new ReleaseHistory(state, service.orElseThrow());
-        if (releases.hasWorked(before.get()) || !history().allWithRelease(releases.service(), before.get()).isEmpty()) {
-            return;
+        return rollback.build();
+    }
+
+    private StackRollout withBadReleaseWarnings(StackRollout deployment) {
+        StackRollout.Builder rollback = deployment.toBuilder();
+        for (StackStep.Builder step : rollback.getStepsBuilderList()) {
+            if (restored(step, ReleaseHistory::isBad).isPresent()) {
+                StackStates.addRollbackWarning(step, "service " + step.getServiceName()
+                        + " returns to a bad release, because only an admin may restore the last good one: ask an"
+                        + " admin to run 'mure explain " + object.getName() + "'");
+            }
         }
-        releases.lastGoodBefore(before.get())
-                .ifPresent(good -> setRevision(step.getBeforeBuilder(), TargetPorts.of(good).applyTo(spec), good));
+        return rollback.build();
+    }
+
+    /** Returns the revision that undoing the step restores, if it meets the condition. */
+    private Optional<Revision> restored(StackStepOrBuilder step, BiPredicate<ReleaseHistory, Revision> condition) {
+        return state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched() && !step.getFilesOnly())
+                .flatMap(service -> state.revision(service.getId(), step.getBefore().getRevision()))
+                .filter(revision -> condition.test(releasesOf(revision), revision));
+    }
+
+    private boolean isFailedManualUpdate(ReleaseHistory releases, Revision revision) {
+        return !releases.hasWorked(revision) && history().withRelease(releases.service(), revision).isEmpty();
+    }
+
+    private ReleaseHistory releasesOf(Revision revision) {
+        return new ReleaseHistory(state, state.service(revision.getServiceId()).orElseThrow());
     }
 
     /** Returns the completed deployments before the given one, newest first. */
     List<StackDeployment> before(StackRollout deployment) {
         return history().completed().stream().filter(earlier -> earlier.getRolloutIndex() < deployment.getIndex())
                 .toList();
-    }
-
-    private boolean restoresBadRelease(StackStep step) {
-        return step.getTouched() && !step.getFilesOnly() && state.serviceByName(step.getServiceName())
-                .flatMap(service -> state.revision(service.getId(), step.getBefore().getRevision())
-                        .filter(new ReleaseHistory(state, service)::isBad))
-                .isPresent();
     }
 
     private boolean isAllowed(StackRollout rollback, DeployScope scope) {

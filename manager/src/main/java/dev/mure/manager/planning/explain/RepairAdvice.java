@@ -38,7 +38,7 @@ record RepairAdvice(ClusterState state, Service service) {
         // Another release that only looks good would prolong the outage.
         boolean isDown = !current().getFailedRequests().isEmpty()
                 || state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
-        return (isDown ? provenTarget() : releases().lastGoodRelease().or(this::provenTarget))
+        return (isDown ? releases().provenTarget() : releases().lastGoodRelease().or(releases()::provenTarget))
                 .filter(_ -> updateContent().isEmpty())
                 .map(target -> Advice.rollBack(state, service, target, suffix));
     }
@@ -49,7 +49,7 @@ record RepairAdvice(ClusterState state, Service service) {
         List<Revision> release = releases().revisionsOf(current);
         boolean hasOnlyFailed = release.stream().noneMatch(Revision::getServedWell)
                 && release.stream().anyMatch(revision -> !revision.getFailedRequests().isEmpty());
-        if ((hasOnlyFailed || !releases().hasWorked(current)) && provenTarget().isPresent()) {
+        if ((hasOnlyFailed || !releases().hasWorked(current)) && releases().provenTarget().isPresent()) {
             return Optional.empty();
         }
         Optional<Revision> worked = release.reversed().stream().filter(Revision::getServedWell).findFirst()
@@ -94,14 +94,15 @@ record RepairAdvice(ClusterState state, Service service) {
 
     /** Recommends the last release that served well. A stack returns to it as a whole, if that is safe for its data. */
     Optional<Advice> returnToProvenRelease() {
-        Optional<Revision> target = provenTarget();
+        Optional<Revision> target = releases().provenTarget();
         if (target.isEmpty()) {
             return Optional.empty();
         }
         String suffix = target.get().getServedWell() ? ", which served well" : "";
         Optional<NamedObject> stack =
                 StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name));
-        return stack.flatMap(found -> new StackHistory(state, found.getStack()).withRelease(service, target.get()))
+        return stack.map(found -> new StackHistory(state, found.getStack()))
+                .flatMap(history -> history.newestUsable(history.withRelease(service, target.get())))
                 .filter(deployment -> !revertsUpgrade(deployment))
                 .map(deployment -> new Advice("roll back to deployment " + deployment.getNumber() + suffix,
                         "mure stack rollback --to " + deployment.getNumber() + ' ' + stack.get().getName()))
@@ -130,11 +131,6 @@ record RepairAdvice(ClusterState state, Service service) {
             }
         }
         return false;
-    }
-
-    /** A release can become good without a single request, so one that has served some is the safer choice. */
-    private Optional<Revision> provenTarget() {
-        return releases().lastServedWell().or(() -> releases().lastGoodRelease(revision -> !revision.hasFailing()));
     }
 
     private Revision current() {

@@ -130,7 +130,7 @@ final class ReaperPlanner implements Planner {
                 .reduce((older, newer) -> newer)
                 .ifPresent(stable -> needed.add(stable.getNumber()));
         ReleaseHistory releases = new ReleaseHistory(state, service);
-        Stream.of(releases.target(), releases.lastGoodRelease(), releases.lastServedWell()).flatMap(Optional::stream)
+        Stream.of(releases.target(), releases.lastGoodRelease(), releases.provenTarget()).flatMap(Optional::stream)
                 .forEach(target -> needed.add(target.getNumber()));
         // Without it, the current release would seem never to have served well.
         state.currentRevision(service).stream().flatMap(current -> releases.revisionsOf(current).reversed().stream())

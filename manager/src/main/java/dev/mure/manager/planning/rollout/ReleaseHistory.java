@@ -69,12 +69,16 @@ public record ReleaseHistory(ClusterState state, Service service) {
                 .max(BY_LAST_USE);
     }
 
-    /** Returns a revision of the last other release that served requests well, if possible without failing since. */
-    public Optional<Revision> lastServedWell() {
+    /**
+     * Returns a revision of the last other release that served requests well, if possible without failing since. That is
+     * safer than the last good release, which may not have had a single request, and is only the fallback.
+     */
+    public Optional<Revision> provenTarget() {
         return revisions()
                 .filter(revision -> revision.getServedWell() && isAlternative(revision) && !isCurrentRelease(revision))
                 .max(Comparator.comparing((Revision revision) -> failure(revision).isEmpty())
-                        .thenComparing(BY_LAST_USE));
+                        .thenComparing(BY_LAST_USE))
+                .or(() -> lastGoodRelease(revision -> !revision.hasFailing()));
     }
 
     /**

@@ -61,13 +61,8 @@ public record StackHistory(ClusterState state, Stack stack) {
                 .flatMap(service -> revision(deployed).filter(new ReleaseHistory(state, service)::isBad)).isPresent();
     }
 
-    /** Returns the newest usable deployment that gave the service a release, and was not rolled back. */
-    public Optional<StackDeployment> withRelease(Service service, Revision release) {
-        return newestUsable(allWithRelease(service, release));
-    }
-
     /** Returns the deployments that gave the service a release, and were not rolled back. */
-    public List<StackDeployment> allWithRelease(Service service, Revision release) {
+    public List<StackDeployment> withRelease(Service service, Revision release) {
         List<StackDeployment> candidates = new ArrayList<>();
         for (StackDeployment deployment : completed()) {
             for (DeployedService deployed : deployment.getServicesList()) {

@@ -54,7 +54,14 @@ public final class StackStates {
                         .anyMatch(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched())));
     }
 
-    /** Returns a line for each upgrade or protection that a rollback keeps. */
+    /** Adds a warning unless the step has it, because a rollback is planned again when it starts and as it advances. */
+    public static void addRollbackWarning(StackStep.Builder step, String warning) {
+        if (!step.getRollbackWarningsList().contains(warning)) {
+            step.addRollbackWarnings(warning);
+        }
+    }
+
+    /** Returns a line for each upgrade or protection that a rollback keeps, and each bad release that it restores. */
     public static List<String> rollbackWarnings(StackRollout rollout) {
         return rollout.getStepsList().stream().flatMap(step -> step.getRollbackWarningsList().stream()).toList();
     }

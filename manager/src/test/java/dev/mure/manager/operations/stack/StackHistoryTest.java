@@ -10,10 +10,12 @@ import com.google.protobuf.ByteString;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RollBackStackResponse;
@@ -30,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the history of a stack's deployments, and the rollbacks that use it. */
 class StackHistoryTest extends DeployerFixture {
@@ -261,6 +265,74 @@ class StackHistoryTest extends DeployerFixture {
 
         assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("web=web:2");
+    }
+
+    @Test
+    void aServiceSkipsItsBadReleaseIfTheLastGoodDeploymentIsUnavailable() throws RejectedException {
+        shop.service("worker", "worker:1").deploySuccessfully();
+        shop.without("worker").decide(new RemoveService(shop.storedService("worker").getId()));
+        deployBadRelease();
+
+        shop.service("web", "crash:3").deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("web=web:1");
+    }
+
+    @Test
+    void aDeployerSkipsABadReleaseWithoutUndoingWhatAnAdminDeployedWithIt() throws RejectedException {
+        deploy(1);
+        shop.service("worker", "worker:1");
+        deployBadRelease();
+        shop.service("web", "web:3");
+        deployFromCi();
+
+        assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("web=web:1 worker=worker:1");
+    }
+
+    @Test
+    void aDeployerCannotReplaceACompletedDeploymentWithABadRelease() throws RejectedException {
+        deployBadReleaseThatOnlyAnAdminCanUndo();
+        shop.service("web", "web:3");
+        deployFromCi();
+
+        assertDenied(this::rollBackFromCi, "the last good deployment is 1", "task.container.mounts");
+
+        shop.rollBack();
+        shop.runToEnd();
+        assertThat(shop.runningImages()).isEqualTo("web=web:1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeployersUnfinishedDeploymentIsUndoneWithAWarningOfTheBadRelease(boolean requested) throws RejectedException {
+        deployBadReleaseThatOnlyAnAdminCanUndo();
+        String image = requested ? "hang:3" : "crash:3";
+        push(image, '3', "shop");
+        shop.service("web", image, pushed('3'));
+        deployFromCi(request());
+
+        assertThat(requested ? rollBackFromCi() : shop.runToEnd())
+                .isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
+        assertThat(StackStates.rollbackWarnings(
+                shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getRollout()))
+                .containsExactly("service shop_web returns to a bad release, because only an admin may restore the"
+                        + " last good one: ask an admin to run 'mure explain shop'");
+    }
+
+    private void deployBadReleaseThatOnlyAnAdminCanUndo() throws RejectedException {
+        shop.service("web", "web:1", mount(Mount.Type.BIND, "/etc", 1)).deploySuccessfully();
+        deployBadRelease();
+    }
+
+    private void deployBadRelease() throws RejectedException {
+        deploy(2);
+        shop.advance(30);
+        shop.cluster.commit(Mutation.newBuilder().setPutRevision(shop.state().currentRevision(shop.storedService("web"))
+                .orElseThrow().toBuilder().setFailedRequests("revision 2 failed 9 of 9 requests")));
     }
 
     @Test

@@ -69,10 +69,9 @@ final class FailingDomains {
         // Tasks keep their revision if an equal one becomes current.
         boolean current = CurrentSpec.equal(revision, state.currentRevision(service).orElseThrow());
         RepairAdvice repair = new RepairAdvice(state, service);
-        Optional<Advice> content = repair.updateContent().filter(_ -> current);
+        Optional<Advice> content = repair.updateContent(logs).filter(_ -> current);
         if (content.isPresent()) {
-            return new Advice(content.get().text() + "; '" + logs + "' may show another cause",
-                    content.get().command());
+            return content.get();
         }
         Optional<Advice> rollback = repair.returnToProvenRelease().filter(_ -> current);
         if (rollback.isPresent() && !revision.getServedWell() && ServingRecords.isFailing(state, service, revision)) {

@@ -65,6 +65,10 @@ record RecurringFailureCauses(ClusterState state, long nowMillis) {
         Advice fix = outOfMemory
                 ? FailureAdvice.memoryAdvice(current.getTask(), service.getName())
                 : new Advice("read its log, and fix the cause", "mure service logs " + last.getId());
+        Optional<Advice> content = new RepairAdvice(state, service).updateContent(fix.command());
+        if (content.isPresent() && !outOfMemory) {
+            return content.get();
+        }
         long firstMillis = RecurringFailures.totalsOf(history, current.getNumber())
                 .map(RevisionFailures::getFirstClockMillis).orElse(nowMillis);
         if (firstMillis - StateTime.clockMillis(state, current.getMeta().getCreatedAt()) > RELEASE_MILLIS) {

@@ -43,6 +43,12 @@ record RepairAdvice(ClusterState state, Service service) {
                 .map(target -> Advice.rollBack(state, service, target, suffix));
     }
 
+    /** Advises on a failure that may have nothing to do with the content, so it also names a command for the logs. */
+    Optional<Advice> updateContent(String logsCommand) {
+        return updateContent().map(advice -> new Advice(
+                advice.text() + "; '" + logsCommand + "' may show another cause", advice.command()));
+    }
+
     /** Returns empty if the release is the likelier cause, or no content has changed. */
     Optional<Advice> updateContent() {
         Revision current = current();

@@ -56,6 +56,19 @@ final class FileConsumers {
                         .toList();
     }
 
+    /** True if the service has a version that is newer than the current one, which a rollback has restored. */
+    boolean hasWithdrawnFile(Service service) {
+        for (FileReference used : outdatedFiles(service)) {
+            NamedObject restored = state.objectNamed(used.kind(), used.name()).orElseThrow();
+            if (used.in(state)
+                    .filter(file -> file.getMeta().getCreatedVersion() > restored.getMeta().getCreatedVersion())
+                    .isPresent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     List<FileReference> outdatedFiles(Service service) {
         return state.currentRevision(service).stream()
                 .flatMap(revision -> FileReference.in(revision.getTask()))

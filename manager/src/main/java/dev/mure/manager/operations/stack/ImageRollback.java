@@ -58,7 +58,7 @@ record ImageRollback(TransactionBuilder transaction) {
 
     /**
      * Gives a finished job its earlier image back, with the container settings and labels that belong to it, and does
-     * not run it. A job that failed stays as it is, for its log and a manual retry.
+     * not run it. A job that failed keeps its image, for its log and a manual retry.
      */
     void restoreJob(StackStep.Builder step, StackRolloutOrBuilder rollout) throws RejectedException {
         ClusterState state = transaction.state();

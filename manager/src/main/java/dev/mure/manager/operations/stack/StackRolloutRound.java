@@ -260,7 +260,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
     }
 
     /** Runs last, when the rollback no longer waits for any job. */
-    private void restoreJobImages() {
+    private void restoreJobs() {
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             try {
                 new ImageRollback(transaction).restoreJob(step, rollout);
@@ -269,11 +269,18 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
                         new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
             }
         }
+        // A job that keeps its image must not keep withdrawn content: a deployer's next run of it would get that.
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
+        for (StackStep step : rollout.getStepsList()) {
+            transaction.state().serviceByName(step.getServiceName())
+                    .filter(job -> step.getTouched() && job.hasJob() && consumers.hasWithdrawnFile(job))
+                    .ifPresent(job -> restoreFiles(consumers, job));
+        }
     }
 
     private void finish() {
         if (StackStates.isRollback(rollout)) {
-            restoreJobImages();
+            restoreJobs();
         }
         rollout.setEndedClockMillis(transaction.nowMillis())
                 .setEndedAt(StateTime.wallTime(transaction.state(), transaction.nowMillis()));

@@ -281,6 +281,22 @@ class RotationsTest extends DeployerFixture {
                 .containsExactly("shop_web: revision 1 (web:1), with the previous content of secret pw");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"crash:2", "migrate:1"})
+    void aJobLosesTheContentOfADeploymentThatIsRolledBack(String image) throws RejectedException {
+        shop.service("migrate", "migrate:1", job()).config("conf", "right", "migrate").deploy();
+        shop.advance(2).completeJob("migrate").runToEnd();
+        shop.service("migrate", image, spec -> container(c -> c.addEnv("RUN=2")).apply(job().apply(spec)))
+                .config("conf", "wrong", "migrate").service("web", "crash:2", "migrate").deploy();
+
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd())
+                .isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+
+        assertThat(content("migrate")).isEqualTo("right");
+        assertThat(shop.advance(60).state().tasksOfService(shop.storedService("migrate").getId())).isNotEmpty()
+                .noneMatch(task -> task.getRevision() == shop.storedService("migrate").getRevision());
+    }
+
     @Test
     void returningAcrossAnUpdateAndALaterDeploymentKeepsTheUpdatesContent() throws RejectedException {
         shop.config("conf", "one", "web").deploySuccessfully();

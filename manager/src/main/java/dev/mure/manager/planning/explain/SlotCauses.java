@@ -4,6 +4,7 @@ import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
@@ -107,7 +108,7 @@ final class SlotCauses {
     /** Returns the terminated predecessor that this task is a restart of, if any. */
     static Optional<Task> failedPredecessor(ClusterState state, Task task) {
         return task.hasRestart()
-                ? state.task(task.getPredecessorId())
+                ? TaskFailures.predecessorOf(state, task)
                         .filter(predecessor -> switch (predecessor.getStatus().getState()) {
                             case TASK_STATE_FAILED, TASK_STATE_REJECTED, TASK_STATE_COMPLETE -> true;
                             default -> false;

@@ -14,6 +14,7 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
@@ -39,7 +40,7 @@ import java.util.Set;
 /** Explains in one line why a slot does not run, where the error of its representative task is not enough. */
 public final class TaskProblem {
 
-    /** With a task history limit of 1, the predecessor is pruned as soon as its replacement is created. */
+    /** With a task history limit of 1, the predecessor is pruned at once. Only the last few failures are recorded. */
     static final String PREDECESSOR_PRUNED = "its exit reason is no longer known: the task history limit is 1";
 
     private final ClusterState state;
@@ -138,7 +139,7 @@ public final class TaskProblem {
         }
         boolean awaitsRestart = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
         return awaitsRestart && task.getStatus().getError().isEmpty()
-                ? state.task(task.getPredecessorId()).map(TaskProblem::describeExit).orElse(PREDECESSOR_PRUNED)
+                ? TaskFailures.predecessorOf(state, task).map(TaskProblem::describeExit).orElse(PREDECESSOR_PRUNED)
                 : "";
     }
 

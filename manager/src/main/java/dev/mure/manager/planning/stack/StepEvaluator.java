@@ -16,6 +16,7 @@ import dev.mure.manager.planning.stack.StepStatus.Kind;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -258,6 +259,8 @@ public final class StepEvaluator {
         return slot.tasks().stream()
                 .filter(task -> hasFailed(service, task))
                 .reduce((older, newer) -> newer)
+                .or(() -> TaskFailures.predecessorOf(state, slot.tasks().getLast())
+                        .filter(task -> hasFailed(service, task)))
                 .map(task -> failed(severity(slot, task), service, report(task)));
     }
 

@@ -4,8 +4,11 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailedTask;
 import dev.mure.v1.FailureHistory;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Task;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reads the record of a service's failed tasks. */
 public final class TaskFailures {
@@ -45,6 +48,16 @@ public final class TaskFailures {
                 .filter(failed -> state.task(failed.getTask().getId()).isEmpty()
                         && state.node(failed.getTask().getNodeId()).isPresent())
                 .toList();
+    }
+
+    /** Returns a task's predecessor. A short task history prunes it at once, but the record may have a copy. */
+    public static Optional<Task> predecessorOf(ClusterState state, Task task) {
+        return state.task(task.getPredecessorId()).or(() -> {
+            FailureHistory history = of(state, task.getServiceId());
+            return Stream.concat(history.getRetainedList().stream(), Stream.of(history.getNewest()))
+                    .filter(failed -> failed.hasTask() && failed.getTask().getId().equals(task.getPredecessorId()))
+                    .map(FailedTask::getTask).findFirst();
+        });
     }
 
     /** Returns the last failed tasks of the past week that had started, oldest first. */

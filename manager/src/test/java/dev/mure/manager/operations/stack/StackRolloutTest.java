@@ -144,6 +144,15 @@ class StackRolloutTest {
     }
 
     @Test
+    void aCrashLoopFailsTheDeploymentEvenIfTheTaskHistoryKeepsNoFailedTask() throws Exception {
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
+        shop.service("web", "crash:1").deploy();
+
+        assertThat(shop.advance(200).view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.view().getFailure().getTaskId()).isNotEmpty();
+    }
+
+    @Test
     void aCanaryBlocksDependentServices() throws Exception {
         deployUntilCanaryPause();
         assertThat(shop.view().getMessage()).startsWith("shop_web: ").contains("canary");

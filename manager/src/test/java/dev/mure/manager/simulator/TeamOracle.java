@@ -58,6 +58,7 @@ final class TeamOracle {
     private final Set<String> startedMigrations = new HashSet<>();
     /** The revisions that ran with a wrong password, or that the team has left on purpose. */
     private final Set<Long> rightlyRejected = new HashSet<>();
+    private final Set<Long> leftByRollback = new HashSet<>();
     private List<String> pendingWarnings = List.of();
     private Command pendingCommand = Command.NONE;
     private List<Mutation> pendingMutations = List.of();
@@ -145,6 +146,10 @@ final class TeamOracle {
             SimulatedSite.Release next = SimulatedSite.currentRelease(after).orElseThrow();
             log("  web " + (isRollingBack(after, web) ? "returns" : "moves") + " to revision " + web.getRevision()
                     + ", " + next);
+            leftByRollback.remove(web.getRevision());
+            if (isRollingBack(after, web)) {
+                leftByRollback.add(was.get().getRevision());
+            }
             if (command == Command.EXACT_ROLLBACK && hasWorkingRelease(after)) {
                 check(!seenToFail.contains(next), "rule 2: a failing release is the default target", next);
             }
@@ -219,9 +224,8 @@ final class TeamOracle {
                         .count() >= CLEAR_EVIDENCE) {
                     failedSpecs.add(revision.getTask());
                     seenToFail.add(SimulatedSite.release(state, revision));
-                    // A rejected revision was rolled back already, with its release or, by rule 4, without it.
-                    if (!revision.getRejected() || revision.getNumber() == state.serviceByName(SimulatedSite.WEB)
-                            .orElseThrow().getRevision()) {
+                    // A rollback has decided already whether the release is bad or, by rule 4, only the content.
+                    if (!leftByRollback.contains(revision.getNumber())) {
                         releases.onSeenToFail(revision.getTask().getContainer().getImage());
                     }
                 }

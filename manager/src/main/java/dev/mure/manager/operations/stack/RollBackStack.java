@@ -57,7 +57,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         KeptProtections.addTo(rollback, pending);
         target = rollback.build();
         if (policy.isPresent()) {
-            requireAllowed(policy.get(), target);
+            policy.get().checkRollback(target);
         }
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
@@ -71,7 +71,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         }
         long returnsTo = target.getReturnsTo() > 0
                 ? target.getReturnsTo()
-                : targets.before(target).stream().findFirst().map(StackDeployment::getNumber).orElse(0L);
+                : targets.history().before(target).findFirst().map(StackDeployment::getNumber).orElse(0L);
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
                 .addAllTargets(StackRollbackPlan.describeTargets(pending, target))
@@ -81,18 +81,6 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
                 .addAllJobs(targets.history().jobsSince(returnsTo))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
-    }
-
-    private void requireAllowed(DeployPolicy policy, StackRollout target) throws RejectedException {
-        try {
-            policy.checkRollback(target);
-        } catch (RejectedException rejection) {
-            boolean skipsDeployments =
-                    toDeployment == 0 && target.getReturnsTo() > 0 && !StackStates.isRollback(target);
-            throw skipsDeployments
-                    ? rejection.withPrefix("the last good deployment is " + target.getReturnsTo())
-                    : rejection;
-        }
     }
 
     private static RollBackStackResponse.Builder unchanged(ClusterState pending, StackRollout last) {
@@ -108,10 +96,18 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
 
     private StackRollout defaultTarget(RollbackTargets targets) throws RejectedException {
         Optional<StackRollout> deployment = StackStates.rollbackTarget(targets.object().getStack());
-        if (deployment.isPresent()) {
-            return new KeptUpgrades(targets.state(), targets.undoing(deployment.get(), scope)).apply();
-        }
         String stack = ObjectLookup.formatReference(name);
+        if (deployment.isPresent()) {
+            StackRollout rollback = targets.undoing(deployment.get(), scope);
+            boolean restoresBadRelease =
+                    !StackStates.rollbackWarnings(rollback).equals(StackStates.rollbackWarnings(deployment.get()));
+            // An unfinished deployment must end in any case.
+            if (restoresBadRelease && !StackStates.isInProgress(rollback)) {
+                throw DeployPolicy.denied("stack " + stack + ": a deploy certificate could return only to a bad"
+                        + " release: ask an admin to run 'mure stack rollback " + stack + "'");
+            }
+            return new KeptUpgrades(targets.state(), rollback).apply();
+        }
         long earlier = earlierDeployment(targets.history());
         throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, earlier == 0
                 ? "stack " + stack + " has no earlier deployment to roll back to: deploy the files that you want"

@@ -60,7 +60,8 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
      * Returns the rollback of a deployment: the deployment itself, unless undoing it would restore a bad release. It
      * then returns to the last good deployment or, if that is impossible, to each such service's last good release.
      *
-     * @param scope the scope within which the steps must stay; empty for an admin
+     * @param scope the scope within which the steps must stay, even if they then restore a bad release with a warning;
+     *     empty for an admin
      */
     public StackRollout undoing(StackRollout deployment, Optional<DeployScope> scope) {
         if (StackStates.isRollback(deployment) || deployment.getReturnsTo() > 0) {
@@ -78,8 +79,7 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
         if (!perService.equals(deployment) && isAllowed(perService, scope.get())) {
             return perService;
         }
-        // The policy refuses the best one, but an unfinished deployment must end in any case.
-        return StackStates.isInProgress(deployment) ? withBadReleaseWarnings(deployment) : best;
+        return withBadReleaseWarnings(deployment);
     }
 
     /** Aims each step that would restore an unwanted release at the last good release before that. */
@@ -122,14 +122,9 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
         return new ReleaseHistory(state, state.service(revision.getServiceId()).orElseThrow());
     }
 
-    /** Returns the completed deployments before the given one, newest first. */
-    List<StackDeployment> before(StackRollout deployment) {
-        return history().completed().stream().filter(earlier -> earlier.getRolloutIndex() < deployment.getIndex())
-                .toList();
-    }
-
     private boolean isAllowed(StackRollout rollback, DeployScope scope) {
-        StackRollout.Builder protecting = rollback.toBuilder();
+        // This undoes more than the deployer's own change, so the checks that the deployment has passed do not count.
+        StackRollout.Builder protecting = rollback.toBuilder().clearDeployScope();
         KeptProtections.addTo(protecting, state);
         try {
             new DeployPolicy(state, scope).checkRollback(protecting.build());

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.features.Feature;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.KeptUpgrades;
@@ -268,6 +269,9 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
                 fail(step,
                         new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
             }
+        }
+        if (transaction.state().featureLevel() < Feature.CONTINUED_RUNS.level()) {
+            return; // Raising the level would prevent a downgrade, and such a cluster has no deployers.
         }
         // A job that keeps its image must not keep withdrawn content: a deployer's next run of it would get that.
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());

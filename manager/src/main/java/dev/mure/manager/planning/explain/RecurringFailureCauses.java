@@ -65,8 +65,9 @@ record RecurringFailureCauses(ClusterState state, long nowMillis) {
         Advice fix = outOfMemory
                 ? FailureAdvice.memoryAdvice(current.getTask(), service.getName())
                 : new Advice("read its log, and fix the cause", "mure service logs " + last.getId());
-        Optional<Advice> content = new RepairAdvice(state, service).updateContent(fix.command());
-        if (content.isPresent() && !outOfMemory) {
+        Optional<Advice> content =
+                new RepairAdvice(state, service).updateContent(fix.command()).filter(_ -> !outOfMemory);
+        if (content.isPresent() && OutdatedFiles.find(state, service).isPresent()) {
             return content.get();
         }
         long firstMillis = RecurringFailures.totalsOf(history, current.getNumber())
@@ -79,6 +80,6 @@ record RecurringFailureCauses(ClusterState state, long nowMillis) {
                         .isEmpty())
                 .map(target -> Advice.rollBackTo(state, service, target, ", from before the failures began"
                         + (outOfMemory ? ", or " + fix.text() + ": '" + fix.command() + "'" : "")))
-                .orElse(fix);
+                .orElse(content.orElse(fix));
     }
 }

@@ -148,8 +148,7 @@ public record ReleaseHistory(ClusterState state, Service service) {
     }
 
     private boolean isAlternative(Revision revision) {
-        return revision.getNumber() != service.getRevision()
-                && state.currentRevision(service).filter(current -> CurrentSpec.equal(current, revision)).isEmpty()
+        return state.currentRevision(service).filter(current -> CurrentSpec.equal(current, revision)).isEmpty()
                 && Rollback.isRunnable(state, revision);
     }
 

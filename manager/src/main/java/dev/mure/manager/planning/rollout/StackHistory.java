@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Finds the deployments to which a stack can return. */
 public record StackHistory(ClusterState state, Stack stack) {
@@ -42,6 +43,11 @@ public record StackHistory(ClusterState state, Stack stack) {
                 .filter(deployment -> deployment.getOutcome() == StackDeployment.Outcome.COMPLETED).toList();
     }
 
+    /** Returns the completed deployments before the given one, newest first. */
+    public Stream<StackDeployment> before(StackRollout later) {
+        return completed().stream().filter(deployment -> deployment.getRolloutIndex() < later.getIndex());
+    }
+
     /** Returns the newest of the candidates to which the stack can return, and that is not known to fail. */
     public Optional<StackDeployment> newestUsable(List<StackDeployment> candidates) {
         return candidates.stream()
@@ -52,8 +58,8 @@ public record StackHistory(ClusterState state, Stack stack) {
 
     /** Returns the newest usable deployment before the given one that has no bad release. */
     public Optional<StackDeployment> lastGoodBefore(StackRollout later) {
-        return newestUsable(completed().stream().filter(deployment -> deployment.getRolloutIndex() < later.getIndex()
-                && deployment.getServicesList().stream().noneMatch(this::isBad)).toList());
+        return newestUsable(before(later)
+                .filter(deployment -> deployment.getServicesList().stream().noneMatch(this::isBad)).toList());
     }
 
     private boolean isBad(DeployedService deployed) {

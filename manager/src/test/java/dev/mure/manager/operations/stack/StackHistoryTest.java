@@ -23,6 +23,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackDeploymentView;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
@@ -297,11 +298,35 @@ class StackHistoryTest extends DeployerFixture {
         shop.service("web", "web:3");
         deployFromCi();
 
-        assertDenied(this::rollBackFromCi, "the last good deployment is 1", "task.container.mounts");
+        assertDenied(this::rollBackFromCi, "bad release", "ask an admin to run 'mure stack rollback shop'");
 
         shop.rollBack();
         shop.runToEnd();
         assertThat(shop.runningImages()).isEqualTo("web=web:1");
+    }
+
+    @Test
+    void aDeployerCannotSkipABadReleaseToARepositoryThatAnAdminHasLeft() throws RejectedException {
+        shop.service("web", "old:1").deploySuccessfully();
+        deployBadRelease();
+        shop.service("web", "web:3");
+        deployFromCi();
+
+        assertDenied(this::rollBackFromCi, "bad release");
+    }
+
+    @Test
+    void theRollbackAfterALateVerdictStaysWithinTheDeployersScope() throws RejectedException {
+        deployBadReleaseThatOnlyAnAdminCanUndo();
+        shop.service("web", "web:3");
+        deployFromCi();
+        NamedObject stack = shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow();
+        StackRollout judgedBad = stack.getStack().getRollout().toBuilder().setFailedService("shop_web").build();
+
+        StackRollout rollback = new RollbackTargets(shop.state(), stack).undoing(judgedBad, Optional.of(SCOPE));
+
+        assertThat(rollback.getSteps(0).getBefore()).isEqualTo(judgedBad.getSteps(0).getBefore());
+        assertThat(StackStates.rollbackWarnings(rollback)).hasSize(1);
     }
 
     @ParameterizedTest

@@ -36,7 +36,6 @@ type_block() {
         echo "$line"
         case $line in
             'ci$ export '*) as_user ci "echo '${line#* }' >>~/exports" ;;
-            'laptop$ mure explain') output=$(as_user laptop 'mure explain || [ $? = 1 ]') ;;
             'laptop$ '* | 'ci$ '*) output=$(as_user "${line%%\$*}" "${line#* }") ;;
             n[1-4]'# '*) output=$(on "${line:1:1}" "${line#* }") ;;
             *)

@@ -120,7 +120,7 @@ final class NodeCauses {
                         + ": constraints match them all, and commands need an id",
                 () -> new Advice(
                         "on all but one, set '--name NAME' in /etc/mure/agent.env and manager.env, and restart",
-                        "systemctl restart mure-manager mure-agent"))
+                        "systemctl restart mure-manager; systemctl restart mure-agent"))
                 .addDetails(() -> nodes.stream()
                         .map(node -> machine(node.getId(), node.getDescription().getTrafficAddress())).toList())
                 .setKey(ProblemKind.HOSTNAME_SHARED.code() + '/' + name);

@@ -70,8 +70,8 @@ public final class LogCheck {
     }
 
     /**
-     * Finishes an interrupted purge and returns the remaining segments. Ratis purges from the newest segment to the
-     * oldest, so a crash leaves old segments before a gap.
+     * Finishes an interrupted purge and returns the remaining segments. Ratis does not sync the directory between
+     * deletions, so a power cut may leave old segments before a gap.
      */
     private List<Segment> finishPurge(List<Segment> segments) throws IOException {
         int firstRetained = 0;

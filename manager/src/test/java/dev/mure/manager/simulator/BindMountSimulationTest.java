@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Test;
  * -Dmure.sim.seed=N} replays one history with a readable trace.
  */
 @Tag("random")
+@Tag("ci")
+@Tag("volumes")
 class BindMountSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("mure.sim.binds", 30);

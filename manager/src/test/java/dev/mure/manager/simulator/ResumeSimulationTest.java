@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Test;
  * readable trace.
  */
 @Tag("random")
+@Tag("ci")
+@Tag("services")
 class ResumeSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("mure.sim.resumes", 12);

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * managers' timeouts and the planners are the real ones. Modelled are the network, the election, and the time that
  * handshakes and commits take.
  */
+@Tag("ci")
+@Tag("nodes")
 class ReconnectStormTest {
 
     private static final String DEAD_LEADER = "m1";

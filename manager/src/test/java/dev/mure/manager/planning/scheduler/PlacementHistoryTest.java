@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -29,6 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks on random histories that no node is overcommitted (I14) and that no task stays pending although a node could
  * run it. All usage is recomputed from the tasks, independently of the node loads cached in the state.
  */
+@Tag("ci")
+@Tag("services")
 class PlacementHistoryTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.replication.leader.TermStart;
@@ -135,14 +135,14 @@ public final class Scenario {
 
     /** Starts a manual rollback, as the API does. */
     public Scenario rollback() {
-        Revision target = new ReleaseHistory(state(), service()).manualTarget().orElseThrow();
+        Revision target = new RollbackTargets(state(), service()).manualTarget().orElseThrow();
         return rollbackTo(target.getNumber());
     }
 
     public Scenario rollbackTo(long revision) {
         Optional<Revision> target = state().revision(service().getId(), revision);
         return commit(Rollback.manuallyTo(state(), service(), target.orElseThrow(),
-                new ReleaseHistory(state(), service()).undoTarget().equals(target), now()));
+                new RollbackTargets(state(), service()).undoTarget().equals(target), now()));
     }
 
     /** Marks a revision as rejected, so that a scale-up during a stage does not use it. */

@@ -9,7 +9,6 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
-import dev.mure.v1.StackDeployment;
 import dev.mure.v1.Task;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,6 +39,7 @@ final class ReleaseOracle {
         boolean seenToFail;
         /** The number of good responses that must follow before earlier errors no longer matter. */
         int doubt;
+        long firstCurrentIndex = Long.MAX_VALUE;
         long lastCurrentIndex;
         final Set<Long> contents = new HashSet<>();
 
@@ -94,6 +94,7 @@ final class ReleaseOracle {
         }
         Build current = build(image(left));
         current.ranForMonitorTime |= isSettled();
+        current.firstCurrentIndex = Math.min(current.firstCurrentIndex, before.index());
         current.lastCurrentIndex = before.index();
         current.contents.add(content(before, left));
         rolledOutByRevision.putIfAbsent(left.getNumber(), content(before, left));
@@ -117,18 +118,12 @@ final class ReleaseOracle {
         }
         check(stackMayRollBack || command != Command.NONE, "rule 6: the stack rolls itself back twice", command);
         stackMayRollBack = false;
-        // The releases of a stack are its deployments, whose messages name their builds.
-        List<String> earlier = SimulatedSite.stack(before).getHistoryList().stream()
-                .filter(deployment -> deployment.getOutcome() == StackDeployment.Outcome.COMPLETED
-                        && deployment.getRolloutIndex() < SimulatedSite.deployment(after).getIndex())
-                .map(StackDeployment::getMessage)
-                .filter(build -> !build.equals(SimulatedSite.currentRelease(before).orElseThrow().build())).toList();
+        // The command means a deployment, and whatever has followed it.
+        long undone = SimulatedSite.deployment(after).getIndex();
         boolean retried = command == Command.STACK_ROLLBACK
                 && SimulatedSite.deployment(before).getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
-        if (!retried) {
-            stackChoice =
-                    Optional.of(choice(before, earlier::contains)).filter(_ -> command != Command.STACK_ROLLBACK_TO);
-        }
+        boolean namesTarget = command == Command.STACK_ROLLBACK_TO || (retried && stackChoice.isEmpty());
+        stackChoice = Optional.of(choice(build -> build(build).firstCurrentIndex < undone)).filter(_ -> !namesTarget);
     }
 
     private void onUpdate(ClusterState state, Revision left, Revision next, Command command) {
@@ -182,12 +177,9 @@ final class ReleaseOracle {
             if (byStack) {
                 stackChoice.ifPresent(choice -> checkTarget(choice, image(next)));
             } else if (endsUpdate || command == Command.SERVICE_ROLLBACK) {
-                checkTarget(choice(before, build -> !build.equals(image(left))), image(next));
+                checkTarget(choice(build -> !build.equals(image(left))), image(next));
             }
-            boolean interrupted = byStack && before.rollout(left.getServiceId())
-                    .filter(rollout -> rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED).isPresent();
-            // A release to which the service had only begun to return is not rolled back.
-            build(image(left)).rolledBack = !interrupted;
+            build(image(left)).rolledBack = true;
             build(image(left)).ranForMonitorTime = false;
             build(image(next)).rolledBack = false;
         }
@@ -195,10 +187,9 @@ final class ReleaseOracle {
         serviceMayRollBack = false;
     }
 
-    private Choice choice(ClusterState state, Predicate<String> eligible) {
-        List<String> retained = TeamOracle.revisions(state).stream().map(ReleaseOracle::image).distinct().toList();
-        return new Choice(retained.stream().filter(eligible).filter(image -> build(image).isGood()).toList(),
-                retained.stream().filter(image -> build(image).isBad()).toList());
+    private Choice choice(Predicate<String> eligible) {
+        return new Choice(builds.keySet().stream().filter(eligible).filter(image -> build(image).isGood()).toList(),
+                builds.keySet().stream().filter(image -> build(image).isBad()).toList());
     }
 
     private void checkTarget(Choice choice, String target) {

@@ -4,8 +4,8 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.judging.FailingRevisions;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
@@ -253,13 +253,13 @@ final class SimulatedClient {
         boolean byDefault = random.nextBoolean();
         Optional<Revision> target =
                 byDefault
-                        ? new ReleaseHistory(state, service).manualTarget()
+                        ? new RollbackTargets(state, service).manualTarget()
                         : Optional.of(randomRevision(state, service));
         if (target.isEmpty() || target.get().getNumber() == service.getRevision()) {
             return List.of();
         }
         List<Mutation> mutations = Rollback.manuallyTo(state, service, target.get(),
-                new ReleaseHistory(state, service).undoTarget().equals(target), nowMillis);
+                new RollbackTargets(state, service).undoTarget().equals(target), nowMillis);
         if (byDefault) {
             simulation.invariants().rejections().expectDefaultTarget(mutations.getFirst().getPutRollout());
         }

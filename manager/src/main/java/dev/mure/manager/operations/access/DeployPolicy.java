@@ -10,6 +10,8 @@ import dev.mure.manager.operations.service.PinnedNetworks;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
@@ -25,11 +27,13 @@ import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +114,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
                 "ended_clock_millis", "steps", "failure", "failed_service", "deploy_scope", "returns_to");
         Map<String, List<String>> dependencies = state.objectNamed(KindCase.STACK, scope.getStack())
                 .<Map<String, List<String>>>map(stack -> StackStates.dependencies(stack.getStack())).orElse(Map.of());
+        StackRollout started = target.toBuilder().setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED).build();
         for (StackStep step : target.getStepsList()) {
             try {
                 if (target.getReturnsTo() > 0 && !Set.copyOf(step.getDependsOnList())
@@ -117,6 +122,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
                     throw needsAdmin("depends_on");
                 }
                 if (step.getTouched()) {
+                    requireGoodTarget(step, started);
                     checkRestore(step, target.hasDeployScope() && target.getReturnsTo() == 0);
                 }
             } catch (RejectedException rejection) {
@@ -126,8 +132,9 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     }
 
     /** Checks a step that is about to start. */
-    public void checkStep(StackStep step, boolean rollingBack) throws RejectedException {
-        if (rollingBack) {
+    public void checkStep(StackStep step, StackRolloutOrBuilder rollout) throws RejectedException {
+        if (StackStates.isRollback(rollout)) {
+            requireGoodTarget(step, rollout);
             checkRestore(step, true);
         } else if (step.getGoes()) {
             throw needsAdmin("its removal");
@@ -153,6 +160,16 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         }
         checkValues(withStoppedRun(service, before), after);
         checkFallback(service, before);
+    }
+
+    /** A step still aims at a bad release if the last good one is beyond the scope. */
+    private void requireGoodTarget(StackStep step, StackRolloutOrBuilder rollback) throws RejectedException {
+        if (state.objectNamed(KindCase.STACK, scope.getStack())
+                .flatMap(stack -> RollbackTargets.forStep(new StackHistory(state, stack.getStack()), rollback, step))
+                .isPresent()) {
+            throw denied("a deploy certificate could return only to an unproven or bad release: ask an admin to run"
+                    + " 'mure stack rollback " + scope.getStack() + "'");
+        }
     }
 
     /**
@@ -215,18 +232,21 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         new TaskCounts(state, scope.getMaxReplicas(), before, after).check();
     }
 
-    /** A failed update falls back to the last stable revision, which may have what an admin has just taken away. */
+    /** A failed update falls back to the last good release, which may have what an admin has just taken away. */
     private void checkFallback(Service service, ServiceSpec current) throws RejectedException {
-        if (service.hasJob() || state.currentRevision(service).filter(Revision::getStable).isPresent()) {
+        ReleaseHistory releases = new ReleaseHistory(state, service);
+        if (service.hasJob() || state.currentRevision(service)
+                .filter(revision -> revision.getStable() && !revision.getRejected() && !releases.isBad(revision))
+                .isPresent()) {
             return;
         }
-        Optional<Revision> fallback = new ReleaseHistory(state, service).automaticTarget();
+        Optional<Revision> fallback = new RollbackTargets(state, service).automaticTarget();
         List<String> denied = fallback.map(revision -> AllowedFields.deniedChanges(current, current.toBuilder()
                 .setTask(revision.getTask().toBuilder().setForceUpdate(current.getTask().getForceUpdate())).build()))
                 .orElse(List.of());
         if (!denied.isEmpty()) {
-            throw denied(String.join(", ", denied) + ": an admin's change has not been rolled out completely: retry"
-                    + " when it has, or an admin must deploy this once");
+            throw denied(String.join(", ", denied) + ": an admin's change has not been rolled out completely, or has"
+                    + " failed: retry when it works, or an admin must deploy this once");
         }
     }
 

@@ -3,7 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.RolloutControl.Outcome;
 import dev.mure.manager.replication.leader.Decision;
@@ -70,7 +70,7 @@ public record ControlRollout(ControlRolloutRequest request) implements Decision<
     }
 
     private static Outcome abort(ClusterState pending, Service service, long nowMillis) throws RejectedException {
-        Optional<Revision> target = new ReleaseHistory(pending, service).automaticTarget();
+        Optional<Revision> target = new RollbackTargets(pending, service).automaticTarget();
         Outcome outcome = RolloutControl.abort(pending, service, nowMillis);
         if (target.isPresent() && outcome instanceof Outcome.Changed) {
             RevisionRequirements.require(pending, service, target.get());

@@ -3,8 +3,8 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.replication.leader.Decision;
@@ -48,14 +48,14 @@ public record RollbackService(RollbackServiceRequest request,
                             ? "update it with the earlier settings, which its next run then uses"
                             : "update it to run it again"));
         }
-        ReleaseHistory releases = new ReleaseHistory(pending, service);
+        RollbackTargets targets = new RollbackTargets(pending, service);
         Revision chosen = target(pending, service);
-        Revision target = request.getKeepContent() ? releases.withRotatedContent(chosen) : chosen;
+        Revision target = request.getKeepContent() ? targets.withRotatedContent(chosen) : chosen;
         if (target.getNumber() == service.getRevision()) {
             return alreadyCurrent(pending, service);
         }
         RevisionRequirements.require(pending, service, target);
-        boolean undoes = releases.undoTarget().equals(Optional.of(target));
+        boolean undoes = targets.undoTarget().equals(Optional.of(target));
         Service recorded =
                 service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
         List<Mutation> mutations = stackReason.isPresent()
@@ -79,7 +79,7 @@ public record RollbackService(RollbackServiceRequest request,
             warnings.add(target.getFailedRequests() + ", and has not served well since");
         }
         String hint =
-                new ReleaseHistory(pending, service).restoresOldContent(target) ? "; --keep-content avoids this" : "";
+                new RollbackTargets(pending, service).restoresOldContent(target) ? "; --keep-content avoids this" : "";
         for (FileReference file : Rotations.outdated(pending, target.getTask())) {
             if (!current.contains(file)) {
                 warnings.add("revision " + target.getNumber() + " brings back the old content of " + file + ": '"
@@ -93,8 +93,8 @@ public record RollbackService(RollbackServiceRequest request,
         if (request.getToRevision() != 0) {
             return ObjectLookup.revision(pending, service, request.getToRevision());
         }
-        ReleaseHistory releases = new ReleaseHistory(pending, service);
-        return (request.getKeepContent() ? releases.lastGoodRelease() : releases.manualTarget())
+        RollbackTargets targets = new RollbackTargets(pending, service);
+        return (request.getKeepContent() ? targets.lastGoodRelease() : targets.manualTarget())
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "service " + service.getName()
                                 + " has no stable revision to roll back to: specify a retained revision ("

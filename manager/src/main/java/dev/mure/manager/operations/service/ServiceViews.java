@@ -11,7 +11,7 @@ import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.images.PushedImages;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
@@ -74,7 +74,7 @@ public final class ServiceViews {
                         ? firstProblem(service)
                         : desired == 0 ? problems.noNodesReason(service) : trafficProblems(service))
                 .setRollbackTarget(
-                        new ReleaseHistory(state, service).manualTarget().map(Revision::getNumber).orElse(0L));
+                        new RollbackTargets(state, service).manualTarget().map(Revision::getNumber).orElse(0L));
         if (service.hasJob()) {
             int completed = completedSlots(service);
             CurrentSpec current = new CurrentSpec(state, service);
@@ -119,7 +119,7 @@ public final class ServiceViews {
         PreviousSpec previous = service.getPrevious();
         if (!service.hasPrevious()) {
             // Older versions did not record the previous spec.
-            new ReleaseHistory(state, service).target().ifPresent(target -> docker.setPrevious(dockerSpec(
+            new RollbackTargets(state, service).target().ifPresent(target -> docker.setPrevious(dockerSpec(
                     StoredSpec.of(service).setTask(target.getTask()).build(), Optional.of(target), List.of())));
         } else if (previous.getNextRevision() == service.getRevision()) {
             state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(

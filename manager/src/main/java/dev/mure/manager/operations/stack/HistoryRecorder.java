@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.TaskPolicies;
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
@@ -61,7 +62,7 @@ final class HistoryRecorder {
         List<StackDeployment> needed = new ArrayList<>();
         if (!completed.isEmpty()) {
             needed.add(completed.getFirst());
-            history.newestUsable(completed.subList(1, completed.size())).ifPresent(needed::add);
+            RollbackTargets.previousDeployment(history).ifPresent(needed::add);
         }
         int excess = deployments.size() - MAX_DEPLOYMENTS;
         List<StackDeployment> kept = new ArrayList<>();

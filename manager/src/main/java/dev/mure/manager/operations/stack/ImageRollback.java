@@ -70,7 +70,7 @@ record ImageRollback(TransactionBuilder transaction) {
             return;
         }
         if (rollout.hasDeployScope()) {
-            new DeployPolicy(state, rollout.getDeployScope()).checkStep(step.build(), true);
+            new DeployPolicy(state, rollout.getDeployScope()).checkStep(step.build(), rollout);
         }
         // A rollback does not raise the feature level for this, which would prevent a downgrade.
         if (state.featureLevel() >= Feature.CONTINUED_RUNS.level()) {

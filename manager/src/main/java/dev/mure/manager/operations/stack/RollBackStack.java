@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.access.DeployPolicy;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.KeptUpgrades;
@@ -43,14 +44,14 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         if (StackMembers.services(pending, name).isEmpty() && !StackStates.isInProgress(last)) {
             throw StackMembers.notFound(name);
         }
-        RollbackTargets targets = new RollbackTargets(pending, object);
-        if (toDeployment == 0 && targets.isAlreadyRolledBack(nowMillis)) {
+        StackRollbacks rollbacks = new StackRollbacks(pending, object);
+        if (toDeployment == 0 && rollbacks.isAlreadyRolledBack(nowMillis)) {
             return DecisionResult.unchanged(
-                    unchanged(pending, last).setEarlierDeployment(earlierDeployment(targets.history()))
+                    unchanged(pending, last).setEarlierDeployment(earlierDeployment(rollbacks.history()))
                             .addAllWarnings(StackStates.rollbackWarnings(last)).build());
         }
-        StackRollout target = toDeployment == 0 ? defaultTarget(targets) : targets.returningTo(toDeployment);
-        if (toDeployment != 0 && isCurrent(targets.history(), last, target)) {
+        StackRollout target = toDeployment == 0 ? defaultTarget(rollbacks) : rollbacks.returningTo(toDeployment);
+        if (toDeployment != 0 && isCurrent(rollbacks.history(), last, target)) {
             return DecisionResult.unchanged(unchanged(pending, last).setToDeployment(toDeployment).build());
         }
         StackRollout.Builder rollback = target.toBuilder();
@@ -71,14 +72,14 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         }
         long returnsTo = target.getReturnsTo() > 0
                 ? target.getReturnsTo()
-                : targets.history().before(target).findFirst().map(StackDeployment::getNumber).orElse(0L);
+                : rollbacks.history().before(target).findFirst().map(StackDeployment::getNumber).orElse(0L);
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
                 .addAllTargets(StackRollbackPlan.describeTargets(pending, target))
                 .addAllWarnings(StackStates.rollbackWarnings(target))
                 .addAllWarnings(new KeptUpgrades(pending, target).downgradeWarnings())
                 .setToDeployment(returnsTo)
-                .addAllJobs(targets.history().jobsSince(returnsTo))
+                .addAllJobs(rollbacks.history().jobsSince(returnsTo))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
     }
@@ -90,25 +91,16 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
 
     /** Returns the number of a deployment before the one in effect; 0 if the stack can return to none. */
     private static long earlierDeployment(StackHistory history) {
-        return history.newestUsable(history.completed().stream().skip(1).toList()).map(StackDeployment::getNumber)
-                .orElse(0L);
+        return RollbackTargets.previousDeployment(history).map(StackDeployment::getNumber).orElse(0L);
     }
 
-    private StackRollout defaultTarget(RollbackTargets targets) throws RejectedException {
-        Optional<StackRollout> deployment = StackStates.rollbackTarget(targets.object().getStack());
+    private StackRollout defaultTarget(StackRollbacks rollbacks) throws RejectedException {
+        Optional<StackRollout> deployment = StackStates.rollbackTarget(rollbacks.object().getStack());
         String stack = ObjectLookup.formatReference(name);
         if (deployment.isPresent()) {
-            StackRollout rollback = targets.undoing(deployment.get(), scope);
-            boolean restoresBadRelease =
-                    !StackStates.rollbackWarnings(rollback).equals(StackStates.rollbackWarnings(deployment.get()));
-            // An unfinished deployment must end in any case.
-            if (restoresBadRelease && !StackStates.isInProgress(rollback)) {
-                throw DeployPolicy.denied("stack " + stack + ": a deploy certificate could return only to a bad"
-                        + " release: ask an admin to run 'mure stack rollback " + stack + "'");
-            }
-            return new KeptUpgrades(targets.state(), rollback).apply();
+            return new KeptUpgrades(rollbacks.state(), rollbacks.undoing(deployment.get(), scope)).apply();
         }
-        long earlier = earlierDeployment(targets.history());
+        long earlier = earlierDeployment(rollbacks.history());
         throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, earlier == 0
                 ? "stack " + stack + " has no earlier deployment to roll back to: deploy the files that you want"
                 : "stack " + stack + " was rolled back already: 'mure stack rollback --to " + earlier + ' ' + stack

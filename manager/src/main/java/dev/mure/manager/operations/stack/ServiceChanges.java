@@ -8,8 +8,8 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.TaskPolicies;
 import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
@@ -123,7 +123,7 @@ record ServiceChanges(TransactionBuilder transaction) {
             changed = file.applyTo(changed);
         }
         return TaskPolicies.equalIgnoringPolicies(changed, task)
-                ? Optional.of(ReleaseHistory.withTask(transaction.state(), revision, changed))
+                ? Optional.of(RollbackTargets.withTask(transaction.state(), revision, changed))
                 : Optional.empty();
     }
 

@@ -65,10 +65,11 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
      */
     void startRollback(String reason) {
         if (!StackStates.isRollback(rollout)) {
-            StackRollout target = new RollbackTargets(transaction.state(), stack).undoing(rollout.build(),
-                    Optional.of(rollout.getDeployScope()).filter(_ -> rollout.hasDeployScope()));
-            boolean automatic = !target.getFailedService().isEmpty(); // A request has decided already what stays.
-            rollout.clear().mergeFrom(automatic ? new KeptUpgrades(transaction.state(), target).apply() : target);
+            if (!rollout.getFailedService().isEmpty()) { // A request has chosen its targets already.
+                StackRollout target = new StackRollbacks(transaction.state(), stack).undoing(rollout.build(),
+                        Optional.of(rollout.getDeployScope()).filter(_ -> rollout.hasDeployScope()));
+                rollout.clear().mergeFrom(new KeptUpgrades(transaction.state(), target).apply());
+            }
             KeptProtections.addTo(rollout, transaction.state());
             rollout.getStepsList().forEach(new ImageRollback(transaction)::restoreName);
             new StackBackups(transaction).rollBack(rollout);

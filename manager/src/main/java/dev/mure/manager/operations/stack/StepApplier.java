@@ -41,7 +41,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         }
         if (rollout.hasDeployScope()) {
             // An admin may have changed the service since the request was checked.
-            new DeployPolicy(transaction.state(), rollout.getDeployScope()).checkStep(step.build(), rollingBack);
+            new DeployPolicy(transaction.state(), rollout.getDeployScope()).checkStep(step.build(), rollout);
         }
         boolean removesService = step.getGoes();
         Optional<Service> service = serviceOf(step);

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;
 import dev.mure.v1.Node;
@@ -43,10 +43,10 @@ record Advice(String text, String command, Optional<Action> action, List<String>
 
     /** Recommends a rollback. The command names the target unless it is the default one. */
     static Advice rollBack(ClusterState state, Service service, Revision target, String suffix) {
-        ReleaseHistory releases = new ReleaseHistory(state, service);
+        RollbackTargets targets = new RollbackTargets(state, service);
         return rollBack(state, service, target, suffix,
-                releases.undoTarget().isEmpty() && releases.target().equals(Optional.of(target))
-                        && releases.lastGoodRelease().equals(Optional.of(target)));
+                targets.undoTarget().isEmpty() && targets.target().equals(Optional.of(target))
+                        && targets.lastGoodRelease().equals(Optional.of(target)));
     }
 
     /** Recommends a rollback to a revision that may not be the default target. */
@@ -56,7 +56,7 @@ record Advice(String text, String command, Optional<Action> action, List<String>
 
     private static Advice rollBack(ClusterState state, Service service, Revision target, String suffix,
             boolean isDefault) {
-        boolean keepContent = new ReleaseHistory(state, service).restoresOldContent(target);
+        boolean keepContent = new RollbackTargets(state, service).restoresOldContent(target);
         return new Advice("roll back to revision " + target.getNumber() + suffix,
                 "mure service rollback " + (keepContent ? "--keep-content " : "")
                         + (isDefault ? "" : "--to " + target.getNumber() + ' ') + service.getName(),

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.images.ImageCopies;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Node;
@@ -21,7 +21,7 @@ final class ImageCauses {
     /** Checks the image of the current revision, then that of the rollback target. No rollback runs a job. */
     static Optional<Cause> of(ClusterState state, Service service) {
         return state.currentRevision(service).flatMap(revision -> of(state, service, revision))
-                .or(() -> new ReleaseHistory(state, service).target().filter(_ -> !service.hasJob())
+                .or(() -> new RollbackTargets(state, service).target().filter(_ -> !service.hasJob())
                         .flatMap(revision -> of(state, service, revision)));
     }
 

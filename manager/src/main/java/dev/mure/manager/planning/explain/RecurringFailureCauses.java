@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -75,9 +75,11 @@ record RecurringFailureCauses(ClusterState state, long nowMillis) {
         if (firstMillis - StateTime.clockMillis(state, current.getMeta().getCreatedAt()) > RELEASE_MILLIS) {
             return fix;
         }
-        return new ReleaseHistory(state, service).lastGoodRelease(revision -> revision.getNumber() < current.getNumber()
-                && RecurringFailures.totalsOf(history, revision.getNumber()).filter(RevisionFailures::getRecurred)
-                        .isEmpty())
+        return new RollbackTargets(state, service)
+                .lastGoodRelease(revision -> revision.getNumber() < current.getNumber()
+                        && RecurringFailures.totalsOf(history, revision.getNumber())
+                                .filter(RevisionFailures::getRecurred)
+                                .isEmpty())
                 .map(target -> Advice.rollBackTo(state, service, target, ", from before the failures began"
                         + (outOfMemory ? ", or " + fix.text() + ": '" + fix.command() + "'" : "")))
                 .orElse(content.orElse(fix));

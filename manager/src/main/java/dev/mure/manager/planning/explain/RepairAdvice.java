@@ -2,8 +2,8 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.DataUpgrades;
 import dev.mure.manager.state.spec.FileReference;
@@ -35,11 +35,7 @@ record RepairAdvice(ClusterState state, Service service) {
 
     /** Returns empty if only the content has changed since the release worked, so that an older one is no better. */
     Optional<Advice> rollBack(String suffix) {
-        // Another release that only looks good would prolong the outage.
-        boolean isDown = !current().getFailedRequests().isEmpty()
-                || state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
-        return (isDown ? releases().provenTarget() : releases().lastGoodRelease().or(releases()::provenTarget))
-                .filter(_ -> updateContent().isEmpty())
+        return targets().advisedTarget().filter(_ -> updateContent().isEmpty())
                 .map(target -> Advice.rollBack(state, service, target, suffix));
     }
 
@@ -55,7 +51,7 @@ record RepairAdvice(ClusterState state, Service service) {
         List<Revision> release = releases().revisionsOf(current);
         boolean hasOnlyFailed = release.stream().noneMatch(Revision::getServedWell)
                 && release.stream().anyMatch(revision -> !revision.getFailedRequests().isEmpty());
-        if ((hasOnlyFailed || !releases().hasWorked(current)) && releases().provenTarget().isPresent()) {
+        if ((hasOnlyFailed || !releases().hasWorked(current)) && targets().provenTarget().isPresent()) {
             return Optional.empty();
         }
         Optional<Revision> worked = release.reversed().stream().filter(Revision::getServedWell).findFirst()
@@ -100,7 +96,7 @@ record RepairAdvice(ClusterState state, Service service) {
 
     /** Recommends the last release that served well. A stack returns to it as a whole, if that is safe for its data. */
     Optional<Advice> returnToProvenRelease() {
-        Optional<Revision> target = releases().provenTarget();
+        Optional<Revision> target = targets().provenTarget();
         if (target.isEmpty()) {
             return Optional.empty();
         }
@@ -108,7 +104,7 @@ record RepairAdvice(ClusterState state, Service service) {
         Optional<NamedObject> stack =
                 StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name));
         return stack.map(found -> new StackHistory(state, found.getStack()))
-                .flatMap(history -> history.newestUsable(history.withRelease(service, target.get())))
+                .flatMap(history -> targets().deploymentWith(history, target.get()))
                 .filter(deployment -> !revertsUpgrade(deployment))
                 .map(deployment -> new Advice("roll back to deployment " + deployment.getNumber() + suffix,
                         "mure stack rollback --to " + deployment.getNumber() + ' ' + stack.get().getName()))
@@ -118,8 +114,8 @@ record RepairAdvice(ClusterState state, Service service) {
     /** Recommends the rollback of the stack's last deployment, if that is safe for its data. */
     Optional<Advice> rollBackDeployment(NamedObject stack, String suffix) {
         boolean unsafe = StackStates.rollbackTarget(stack.getStack())
-                .flatMap(new StackHistory(state, stack.getStack())::lastGoodBefore).filter(this::revertsUpgrade)
-                .isPresent();
+                .flatMap(last -> RollbackTargets.lastGoodDeployment(new StackHistory(state, stack.getStack()), last))
+                .filter(this::revertsUpgrade).isPresent();
         return Optional.of(new Advice("roll back the deployment" + suffix, "mure stack rollback " + stack.getName()))
                 .filter(_ -> !unsafe);
     }
@@ -141,6 +137,10 @@ record RepairAdvice(ClusterState state, Service service) {
 
     private Revision current() {
         return state.currentRevision(service).orElse(Revision.getDefaultInstance());
+    }
+
+    private RollbackTargets targets() {
+        return new RollbackTargets(state, service);
     }
 
     private ReleaseHistory releases() {

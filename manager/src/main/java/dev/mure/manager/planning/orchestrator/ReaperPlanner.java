@@ -4,6 +4,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
@@ -129,9 +130,10 @@ final class ReaperPlanner implements Planner {
                 .filter(Revision::getStable)
                 .reduce((older, newer) -> newer)
                 .ifPresent(stable -> needed.add(stable.getNumber()));
-        ReleaseHistory releases = new ReleaseHistory(state, service);
-        Stream.of(releases.target(), releases.lastGoodRelease(), releases.provenTarget()).flatMap(Optional::stream)
+        RollbackTargets targets = new RollbackTargets(state, service);
+        Stream.of(targets.target(), targets.lastGoodRelease(), targets.provenTarget()).flatMap(Optional::stream)
                 .forEach(target -> needed.add(target.getNumber()));
+        ReleaseHistory releases = new ReleaseHistory(state, service);
         // Without it, the current release would seem never to have served well.
         state.currentRevision(service).stream().flatMap(current -> releases.revisionsOf(current).reversed().stream())
                 .filter(Revision::getServedWell).findFirst().ifPresent(proven -> needed.add(proven.getNumber()));

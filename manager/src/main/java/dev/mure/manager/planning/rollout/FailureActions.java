@@ -66,7 +66,7 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
         boolean shouldRollBack = policy.failureAction() == FailureAction.ROLLBACK
                 && !RolloutStates.isRollback(rollout.buildPartial());
         Optional<Revision> target =
-                shouldRollBack ? new ReleaseHistory(state, service).automaticTarget() : Optional.empty();
+                shouldRollBack ? new RollbackTargets(state, service).automaticTarget() : Optional.empty();
         if (target.isEmpty()) {
             return pause(cause, shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason);
         }

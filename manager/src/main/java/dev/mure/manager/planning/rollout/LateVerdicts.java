@@ -34,7 +34,7 @@ public final class LateVerdicts {
                 // The stack's controller rolls back the whole deployment.
                 return rollout;
             }
-            Optional<Revision> target = new ReleaseHistory(state, service).automaticTarget();
+            Optional<Revision> target = new RollbackTargets(state, service).automaticTarget();
             if (target.isPresent() && !Deployments.hasMovedOn(state, service, rollout.getStartedClockMillis())) {
                 Rollout failed = rollout.toBuilder().setFailure(Verdicts.toFailure(rollout.getVerdict())).build();
                 return Rollback.afterFailure(state, service, target.get(), failed,

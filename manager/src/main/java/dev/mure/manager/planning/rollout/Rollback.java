@@ -40,7 +40,7 @@ public final class Rollback {
     /**
      * Returns the mutations of a rollback that a user requested for this service alone.
      *
-     * @param undoes true if the target is the {@link ReleaseHistory#undoTarget}
+     * @param undoes true if the target is the {@link RollbackTargets#undoTarget}
      */
     public static List<Mutation> manuallyTo(ClusterState state, Service service, Revision target, boolean undoes,
             long nowMillis) {
@@ -64,15 +64,7 @@ public final class Rollback {
             long nowMillis) {
         ClusterState withTarget = withRevision(state, target, nowMillis);
         List<Mutation> mutations = new ArrayList<>(store(state, target));
-        Rollout.Builder rollout = start(withTarget, service, target, message, nowMillis).toBuilder();
-        // A service's own rollback may aim elsewhere than its stack's. What it had only begun to restore is not at
-        // fault, and must not be rejected.
-        state.rollout(service.getId())
-                .filter(replaced -> replaced.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
-                        && replaced.getToRevision() == service.getRevision()
-                        && replaced.getFromRevision() != target.getNumber())
-                .ifPresent(replaced -> rollout.setFromRevision(replaced.getFromRevision()));
-        mutations.addAll(mutations(withTarget, service, rollout.build()));
+        mutations.addAll(mutations(withTarget, service, start(withTarget, service, target, message, nowMillis)));
         return mutations;
     }
 

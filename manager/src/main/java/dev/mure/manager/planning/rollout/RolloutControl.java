@@ -144,7 +144,7 @@ public final class RolloutControl {
             return new Outcome.Rejected("service " + service.getName()
                     + " has no update in progress: to roll back a finished one, use `service rollback`");
         }
-        Optional<Revision> target = new ReleaseHistory(state, service).automaticTarget();
+        Optional<Revision> target = new RollbackTargets(state, service).automaticTarget();
         return target.<Outcome>map(stable -> new Outcome.Changed(Rollback.to(state, service, stable,
                 "update aborted by request, rolling back to revision " + stable.getNumber(), nowMillis)))
                 .orElseGet(() -> new Outcome.Rejected("service " + service.getName()

@@ -95,7 +95,7 @@ public final class RolloutPlanner implements Planner {
             if (next.getToRevision() != service.getRevision()
                     && state.revision(service.getId(), next.getToRevision()).isEmpty()) {
                 // A rollback that keeps rotated content needs a new revision.
-                plan.put(new ReleaseHistory(state, service).automaticTarget().orElseThrow());
+                plan.put(new RollbackTargets(state, service).automaticTarget().orElseThrow());
             }
             if (!existing.equals(Optional.of(next))) {
                 // Store the rollout first, so that no slot is modified before it is recorded as started, even if the

@@ -16,12 +16,11 @@ import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the deployments to which a stack can return. */
+/** Queries on a stack's deployments, and on whether the stack can return to them. */
 public record StackHistory(ClusterState state, Stack stack) {
 
     /** Returns the number of the service's revision in the deployment of its stack that is in effect. */
@@ -48,18 +47,8 @@ public record StackHistory(ClusterState state, Stack stack) {
         return completed().stream().filter(deployment -> deployment.getRolloutIndex() < later.getIndex());
     }
 
-    /** Returns the newest of the candidates to which the stack can return, and that is not known to fail. */
-    public Optional<StackDeployment> newestUsable(List<StackDeployment> candidates) {
-        return candidates.stream()
-                .filter(deployment -> unavailable(deployment).isEmpty()
-                        && failedRequests(deployment).isEmpty())
-                .max(Comparator.comparingLong(StackDeployment::getNumber));
-    }
-
-    /** Returns the newest usable deployment before the given one that has no bad release. */
-    public Optional<StackDeployment> lastGoodBefore(StackRollout later) {
-        return newestUsable(before(later)
-                .filter(deployment -> deployment.getServicesList().stream().noneMatch(this::isBad)).toList());
+    boolean hasBadRelease(StackDeployment deployment) {
+        return deployment.getServicesList().stream().anyMatch(this::isBad);
     }
 
     private boolean isBad(DeployedService deployed) {
@@ -67,8 +56,8 @@ public record StackHistory(ClusterState state, Stack stack) {
                 .flatMap(service -> revision(deployed).filter(new ReleaseHistory(state, service)::isBad)).isPresent();
     }
 
-    /** Returns the deployments that gave the service a release, and were not rolled back. */
-    public List<StackDeployment> withRelease(Service service, Revision release) {
+    /** Returns the deployments that gave the service a release, and were not rolled back, newest first. */
+    List<StackDeployment> withRelease(Service service, Revision release) {
         List<StackDeployment> candidates = new ArrayList<>();
         for (StackDeployment deployment : completed()) {
             for (DeployedService deployed : deployment.getServicesList()) {

@@ -61,7 +61,7 @@ public final class StackStates {
         }
     }
 
-    /** Returns a line for each upgrade or protection that a rollback keeps, and each bad release that it restores. */
+    /** Returns a line for each upgrade or protection that a rollback keeps. */
     public static List<String> rollbackWarnings(StackRollout rollout) {
         return rollout.getStepsList().stream().flatMap(step -> step.getRollbackWarningsList().stream()).toList();
     }

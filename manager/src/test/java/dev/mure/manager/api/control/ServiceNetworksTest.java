@@ -16,7 +16,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.node.AgentCompatibility;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;
@@ -200,9 +200,9 @@ class ServiceNetworksTest {
         state.apply(Mutation.newBuilder().setPutRevision(state.current().revision("id-of-web", 1).orElseThrow()
                 .toBuilder().setStable(true)).build());
         update("web", "shop");
-        assertThat(new ReleaseHistory(state.current(), service("web")).target()).isPresent();
+        assertThat(new RollbackTargets(state.current(), service("web")).target()).isPresent();
         decide(new RemoveNetwork("back"));
-        assertThat(new ReleaseHistory(state.current(), service("web")).target()).isEmpty();
+        assertThat(new RollbackTargets(state.current(), service("web")).target()).isEmpty();
         assertRejected(
                 new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
                 "revision 1 of service web can't run any more: its network with id id-of-back was removed");

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.api.control.stack.StackViews;
+import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.RemoveService;
-import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FileKind;
@@ -294,9 +294,8 @@ class StackHistoryTest extends DeployerFixture {
 
     @Test
     void aDeployerCannotReplaceACompletedDeploymentWithABadRelease() throws RejectedException {
-        deployBadReleaseThatOnlyAnAdminCanUndo();
-        shop.service("web", "web:3");
-        deployFromCi();
+        deployBadReleaseThatRemovesAMount();
+        deploy(3);
 
         assertDenied(this::rollBackFromCi, "bad release", "ask an admin to run 'mure stack rollback shop'");
 
@@ -307,8 +306,7 @@ class StackHistoryTest extends DeployerFixture {
 
     @Test
     void aDeployerCannotSkipABadReleaseToARepositoryThatAnAdminHasLeft() throws RejectedException {
-        shop.service("web", "old:1").deploySuccessfully();
-        deployBadRelease();
+        deployBadReleaseFromAnotherRepository();
         shop.service("web", "web:3");
         deployFromCi();
 
@@ -317,44 +315,123 @@ class StackHistoryTest extends DeployerFixture {
 
     @Test
     void theRollbackAfterALateVerdictStaysWithinTheDeployersScope() throws RejectedException {
-        deployBadReleaseThatOnlyAnAdminCanUndo();
+        deployBadReleaseFromAnotherRepository();
         shop.service("web", "web:3");
         deployFromCi();
         NamedObject stack = shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow();
         StackRollout judgedBad = stack.getStack().getRollout().toBuilder().setFailedService("shop_web").build();
 
-        StackRollout rollback = new RollbackTargets(shop.state(), stack).undoing(judgedBad, Optional.of(SCOPE));
+        StackRollout rollback = new StackRollbacks(shop.state(), stack).undoing(judgedBad, Optional.of(SCOPE));
 
         assertThat(rollback.getSteps(0).getBefore()).isEqualTo(judgedBad.getSteps(0).getBefore());
-        assertThat(StackStates.rollbackWarnings(rollback)).hasSize(1);
+        assertDenied(() -> new DeployPolicy(shop.state(), SCOPE).checkRollback(rollback), "bad release");
+    }
+
+    @Test
+    void aDeployersFailedDeploymentWaitsForAnAdminInsteadOfRestoringABadRelease() throws RejectedException {
+        deployBadReleaseFromAnotherRepository();
+        push("crash:3", '3', "shop");
+        shop.service("web", "crash:3", pushed('3'));
+
+        assertThat(deployFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED);
+        assertThat(shop.view().getMessage()).endsWith("ask an admin to run 'mure stack rollback shop'");
+        assertThat(shop.spec("web").getTask().getContainer().getImage()).isEqualTo("crash:3");
+        assertDenied(this::rollBackFromCi, "bad release");
+
+        shop.rollBack();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("web=old:1");
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aDeployersUnfinishedDeploymentIsUndoneWithAWarningOfTheBadRelease(boolean requested) throws RejectedException {
-        deployBadReleaseThatOnlyAnAdminCanUndo();
-        String image = requested ? "hang:3" : "crash:3";
+    @ValueSource(strings = {"hang:3", "crash:3"})
+    void aDeployerThatMayNotRollBackCanDeployAFix(String image) throws RejectedException {
+        deployBadReleaseFromAnotherRepository();
         push(image, '3', "shop");
         shop.service("web", image, pushed('3'));
         deployFromCi(request());
+        shop.advance(10);
+        assertDenied(this::rollBackFromCi, "bad release");
 
-        assertThat(requested ? rollBackFromCi() : shop.runToEnd())
-                .isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        push("web:4", '4', "shop");
+        shop.service("web", "web:4", pushed('4'));
 
-        assertThat(shop.runningImages()).isEqualTo("web=web:2");
-        assertThat(StackStates.rollbackWarnings(
-                shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getRollout()))
-                .containsExactly("service shop_web returns to a bad release, because only an admin may restore the"
-                        + " last good one: ask an admin to run 'mure explain shop'");
+        assertThat(deployFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
-    private void deployBadReleaseThatOnlyAnAdminCanUndo() throws RejectedException {
+    @Test
+    void skippingABadDeploymentReturnsToAGoodUpdateByHand() throws RejectedException {
+        shop.service("worker", "worker:1").deploySuccessfully();
+        shop.updateManually("web", container(container -> container.setImage("web:hotfix"))).advance(30);
+        shop.service("worker", "worker:2");
+        deployBadRelease();
+        shop.service("web", "crash:3").deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("web=web:hotfix worker=worker:1");
+    }
+
+    @Test
+    void aServiceThatWasScaledToZeroSkipsItsBadRelease() throws RejectedException {
+        shop.service("worker", "worker:1").deploySuccessfully();
+        shop.without("worker").decide(new RemoveService(shop.storedService("worker").getId()));
+        deployBadRelease();
+        shop.updateManually("web", replicas(0)).advance(10);
+        shop.service("web", "crash:3", replicas(1)).deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.spec("web").getTask().getContainer().getImage()).isEqualTo("web:1");
+    }
+
+    @Test
+    void aDeployerCannotGetAMountBackThroughTheRollbackOfItsOwnUpdate() throws RejectedException {
+        deployBadReleaseThatRemovesAMount();
+        shop.service("web", "web:3");
+
+        assertDenied(this::deployFromCi, "task.container.mounts", ONCE);
+    }
+
+    @Test
+    void skippingABadDeploymentKeepsAnUpgradeByHandFromBeforeIt() throws RejectedException {
+        shop.service("db", "db:16").deploySuccessfully();
+        shop.updateManually("db", container(container -> container.setImage("db:17"))).advance(30);
+        shop.service("db", "db:17");
+        deployBadRelease();
+        deploy(3);
+        shop.rollBack();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:17 web=web:1");
+    }
+
+    @Test
+    void theLastGoodReleaseMayBeNewerThanTheBadOne() throws RejectedException {
+        deploy(1, 2, 3);
+        returnTo(1);
+        failCurrentRelease();
+        shop.service("web", "crash:4").deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
+    }
+
+    private void deployBadReleaseFromAnotherRepository() throws RejectedException {
+        shop.service("web", "old:1").deploySuccessfully();
+        deployBadRelease();
+    }
+
+    private void deployBadReleaseThatRemovesAMount() throws RejectedException {
         shop.service("web", "web:1", mount(Mount.Type.BIND, "/etc", 1)).deploySuccessfully();
         deployBadRelease();
     }
 
     private void deployBadRelease() throws RejectedException {
         deploy(2);
+        failCurrentRelease();
+    }
+
+    private void failCurrentRelease() throws RejectedException {
         shop.advance(30);
         shop.cluster.commit(Mutation.newBuilder().setPutRevision(shop.state().currentRevision(shop.storedService("web"))
                 .orElseThrow().toBuilder().setFailedRequests("revision 2 failed 9 of 9 requests")));

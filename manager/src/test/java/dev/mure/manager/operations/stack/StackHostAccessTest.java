@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.control.swarm.SetHostAccess;
 import dev.mure.manager.operations.service.RollbackService;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.v1.ContainerSpec;
@@ -179,11 +179,11 @@ class StackHostAccessTest {
     void noRollbackRestoresHostAccessOnceItIsDisabled() throws RejectedException {
         setHostAccess(true);
         shop.deploySuccessfully().service("web", "web:2").deploySuccessfully();
-        assertThat(new ReleaseHistory(shop.state(), shop.storedService("web")).target()).isPresent();
+        assertThat(new RollbackTargets(shop.state(), shop.storedService("web")).target()).isPresent();
 
         setHostAccess(false);
 
-        assertThat(new ReleaseHistory(shop.state(), shop.storedService("web")).target()).isEmpty();
+        assertThat(new RollbackTargets(shop.state(), shop.storedService("web")).target()).isEmpty();
         assertThatThrownBy(() -> shop.decide(new RollbackService(
                 RollbackServiceRequest.newBuilder().setService("shop_web").setToRevision(1).build())))
                 .hasMessageContaining("it has privileged").hasMessageContaining(ENABLE);

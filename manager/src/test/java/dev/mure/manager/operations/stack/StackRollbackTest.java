@@ -16,7 +16,7 @@ import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Mutation;
@@ -136,7 +136,7 @@ class StackRollbackTest {
 
         Service web = shop.storedService("web");
         assertThat(shop.state().revision(web.getId(), 2).orElseThrow().getRejected()).isTrue();
-        assertThat(new ReleaseHistory(shop.state(), web).manualTarget()).isEmpty();
+        assertThat(new RollbackTargets(shop.state(), web).manualTarget()).isEmpty();
     }
 
     @Test

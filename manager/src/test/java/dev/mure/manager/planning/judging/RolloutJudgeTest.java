@@ -7,7 +7,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Share;
@@ -74,7 +74,7 @@ class RolloutJudgeTest {
 
         web.update("v3");
 
-        assertThat(new ReleaseHistory(web.state(), web.service()).target().orElseThrow().getNumber()).isEqualTo(1);
+        assertThat(new RollbackTargets(web.state(), web.service()).target().orElseThrow().getNumber()).isEqualTo(1);
     }
 
     @Test
@@ -84,7 +84,7 @@ class RolloutJudgeTest {
 
         web.rollback().settleFor(20_000);
 
-        assertThat(new ReleaseHistory(web.state(), web.service()).manualTarget()).isEmpty();
+        assertThat(new RollbackTargets(web.state(), web.service()).manualTarget()).isEmpty();
     }
 
     @Test

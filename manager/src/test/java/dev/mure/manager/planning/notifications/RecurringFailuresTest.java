@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Explanation;
@@ -14,6 +14,7 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -68,13 +69,15 @@ class RecurringFailuresTest {
         crash(2, Code.OUT_OF_MEMORY, 600);
         assertThat(explain().getFirst().getCommand()).as("revision 2 is stable, but had them too")
                 .isEqualTo("mure service rollback --to 1 web");
-        assertThat(new ReleaseHistory(web.state(), web.service()).target().orElseThrow().getNumber()).isEqualTo(2);
+        assertThat(new RollbackTargets(web.state(), web.service()).target().orElseThrow().getNumber()).isEqualTo(2);
 
         web.rollbackTo(2).settleFor(60_000);
         assertThat(explain()).isEmpty();
     }
 
     @Test
+    @Tag("ci")
+    @Tag("monitoring")
     void aLargeServiceIsReportedOnlyAboveItsShareOfFailures() {
         web.create("v1", 100).settleFor(10_000);
         for (int minute = 0; minute < 180; minute += 3) {

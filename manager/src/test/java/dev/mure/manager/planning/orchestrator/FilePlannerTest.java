@@ -3,7 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
@@ -55,7 +55,7 @@ class FilePlannerTest {
     }
 
     private static long rollbackTarget(Scenario web) {
-        return new ReleaseHistory(web.state(), web.state().service("web").orElseThrow()).target().orElseThrow()
+        return new RollbackTargets(web.state(), web.state().service("web").orElseThrow()).target().orElseThrow()
                 .getNumber();
     }
 }

@@ -59,7 +59,7 @@ class RejectedRevisionsTest {
 
         assertThat(web.service().getRevision()).isEqualTo(current);
         assertThat(rejected()).isEqualTo(rejected);
-        assertThat(new ReleaseHistory(web.state(), web.service()).manualTarget().map(Revision::getNumber).orElse(0L))
+        assertThat(new RollbackTargets(web.state(), web.service()).manualTarget().map(Revision::getNumber).orElse(0L))
                 .isEqualTo(target);
     }
 
@@ -91,7 +91,7 @@ class RejectedRevisionsTest {
 
         assertThat(web.countRunning("v1")).isEqualTo(2);
         assertThat(rejected()).isEqualTo("2 3");
-        assertThat(new ReleaseHistory(web.state(), web.service()).manualTarget()).isEmpty();
+        assertThat(new RollbackTargets(web.state(), web.service()).manualTarget()).isEmpty();
     }
 
     @Test

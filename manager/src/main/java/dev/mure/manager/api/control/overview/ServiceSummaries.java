@@ -5,7 +5,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.TaskCells;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
@@ -169,7 +169,7 @@ public final class ServiceSummaries {
             }
         });
         if (!service.hasJob() && activeRollout.filter(RolloutStates::isRollback).isEmpty()
-                && new ReleaseHistory(state, service).manualTarget().isPresent()) {
+                && new RollbackTargets(state, service).manualTarget().isPresent()) {
             activeRollout.ifPresent(_ -> actions.add(Action.Kind.ABORT));
             actions.add(Action.Kind.ROLL_BACK);
         }

@@ -20,7 +20,7 @@ import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.replication.leader.Decision;
@@ -165,7 +165,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
         static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page)
                 throws RejectedException {
-            Optional<Long> target = new ReleaseHistory(state, service).manualTarget().map(Revision::getNumber);
+            Optional<Long> target = new RollbackTargets(state, service).manualTarget().map(Revision::getNumber);
             Map<Long, Long> running = state.tasksOfService(service.getId())
                     .stream()
                     .filter(task -> EffectiveTaskState.isRunning(state, task))

@@ -11,7 +11,7 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -80,11 +80,11 @@ final class UpdatePlans {
             case ROLLBACK -> {
                 DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(new RollbackService(request.getRollback()));
                 RollbackServiceResponse response = dryRun.result().response();
-                ReleaseHistory releases =
-                        new ReleaseHistory(dryRun.state(), dryRun.state().service(response.getId()).orElseThrow());
+                RollbackTargets targets =
+                        new RollbackTargets(dryRun.state(), dryRun.state().service(response.getId()).orElseThrow());
                 yield planControlAction(dryRun, response.getId(), response.getRevision()).toBuilder()
                         .setRestoresOldContent(dryRun.state().revision(response.getId(), response.getRevision())
-                                .filter(releases::restoresOldContent).isPresent())
+                                .filter(targets::restoresOldContent).isPresent())
                         .setUndoesRollback(response.getUndoesRollback())
                         .addAllWarnings(response.getWarningsList())
                         .build();

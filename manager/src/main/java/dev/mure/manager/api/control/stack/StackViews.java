@@ -4,8 +4,8 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.JobWarnings;
-import dev.mure.manager.operations.stack.RollbackTargets;
 import dev.mure.manager.operations.stack.StackMembers;
+import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.explain.DowngradeAdvice;
 import dev.mure.manager.planning.explain.HealthCheckCauses;
 import dev.mure.manager.planning.explain.LostTimes;
@@ -104,10 +104,10 @@ public final class StackViews {
         NamedObject object = stacks.getOrDefault(name, NamedObject.getDefaultInstance());
         Stack stack = object.getStack();
         StackRollout rollout = stack.getRollout();
-        RollbackTargets targets = new RollbackTargets(state, object);
+        StackRollbacks rollbacks = new StackRollbacks(state, object);
         Optional<StackRollout> rollback = StackStates.rollbackTarget(stack)
-                .filter(_ -> !targets.isAlreadyRolledBack(nowMillis))
-                .map(deployment -> new KeptUpgrades(state, targets.undoing(deployment, Optional.empty())).apply());
+                .filter(_ -> !rollbacks.isAlreadyRolledBack(nowMillis))
+                .map(deployment -> new KeptUpgrades(state, rollbacks.undoing(deployment, Optional.empty())).apply());
         StackView.Builder view = summary(rollout).setName(name).setCanRollBack(rollback.isPresent())
                 .addAllWarnings(JobWarnings.of(state, rollout, nowMillis))
                 .addAllWarnings(StackStates.rollbackWarnings(rollout))

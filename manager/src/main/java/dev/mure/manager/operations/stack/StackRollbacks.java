@@ -5,7 +5,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.TaskPolicies;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.Rotations;
@@ -25,7 +25,6 @@ import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
-import dev.mure.v1.StackStepOrBuilder;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -34,13 +33,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
 
 /**
- * Chooses what a rollback of a stack restores. Every result is a rollout whose steps have the target in {@code before},
- * so returning to any deployment runs just like undoing the last one.
+ * Builds the rollbacks of a stack for the targets that {@link RollbackTargets} chooses. Every result is a rollout whose
+ * steps have the target in {@code before}, so returning to any deployment runs just like undoing the last one.
  */
-public record RollbackTargets(ClusterState state, NamedObject object) {
+public record StackRollbacks(ClusterState state, NamedObject object) {
 
     /** For this long, a rollback without a target is taken to be meant for the deployment that has just failed. */
     private static final Duration ALREADY_ROLLED_BACK = Duration.ofHours(1);
@@ -57,77 +55,44 @@ public record RollbackTargets(ClusterState state, NamedObject object) {
     }
 
     /**
-     * Returns the rollback of a deployment: the deployment itself, unless undoing it would restore a bad release. It
-     * then returns to the last good deployment or, if that is impossible, to each such service's last good release.
+     * Returns the rollback of a deployment, or the retry of a paused rollback.
      *
-     * @param scope the scope within which the steps must stay, even if they then restore a bad release with a warning;
-     *     empty for an admin
+     * @param scope empty for an admin. A step whose target is beyond the scope stays as it is, and {@link DeployPolicy}
+     *     then refuses it.
      */
     public StackRollout undoing(StackRollout deployment, Optional<DeployScope> scope) {
-        if (StackStates.isRollback(deployment) || deployment.getReturnsTo() > 0) {
+        if (deployment.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             return deployment;
         }
-        StackRollout direct = withGoodReleases(deployment, this::isFailedManualUpdate);
-        StackRollout perService = withGoodReleases(direct, ReleaseHistory::isBad);
-        StackRollout best = perService;
-        if (direct.getStepsList().stream().anyMatch(step -> restored(step, ReleaseHistory::isBad).isPresent())) {
-            best = history().lastGoodBefore(deployment).map(earlier -> retarget(deployment, earlier)).orElse(best);
-        }
-        if (scope.isEmpty() || best.equals(deployment) || isAllowed(best, scope.get())) {
-            return best;
-        }
-        if (!perService.equals(deployment) && isAllowed(perService, scope.get())) {
-            return perService;
-        }
-        return withBadReleaseWarnings(deployment);
+        return RollbackTargets.forStack(history(), deployment).map(earlier -> retarget(deployment, earlier))
+                .filter(rollback -> isAllowed(rollback, scope)).orElseGet(() -> stepByStep(deployment, scope));
     }
 
-    /** Aims each step that would restore an unwanted release at the last good release before that. */
-    private StackRollout withGoodReleases(StackRollout deployment, BiPredicate<ReleaseHistory, Revision> unwanted) {
-        StackRollout.Builder rollback = deployment.toBuilder();
-        for (StackStep.Builder step : rollback.getStepsBuilderList()) {
-            ServiceSpec spec = step.getBefore().getSpec();
-            if (spec.hasGlobal() || spec.getReplicated().getReplicas() > 0) {
-                restored(step, unwanted).flatMap(revision -> releasesOf(revision).lastGoodBefore(revision)).ifPresent(
-                        good -> setRevision(step.getBeforeBuilder(), TargetPorts.of(good).applyTo(spec), good));
-            }
+    private StackRollout stepByStep(StackRollout deployment, Optional<DeployScope> scope) {
+        StackRollout.Builder rollback = deployment.toBuilder().clearSteps();
+        for (StackStep step : deployment.getStepsList()) {
+            rollback.addSteps(RollbackTargets.forStep(history(), deployment, step).map(good -> withTarget(step, good))
+                    .filter(changed -> isAllowed(StackRollout.newBuilder().addSteps(changed).build(), scope))
+                    .orElse(step));
         }
         return rollback.build();
     }
 
-    private StackRollout withBadReleaseWarnings(StackRollout deployment) {
-        StackRollout.Builder rollback = deployment.toBuilder();
-        for (StackStep.Builder step : rollback.getStepsBuilderList()) {
-            if (restored(step, ReleaseHistory::isBad).isPresent()) {
-                StackStates.addRollbackWarning(step, "service " + step.getServiceName()
-                        + " returns to a bad release, because only an admin may restore the last good one: ask an"
-                        + " admin to run 'mure explain " + object.getName() + "'");
-            }
+    private static StackStep withTarget(StackStep step, Revision target) {
+        StackStep.Builder changed = step.toBuilder();
+        setRevision(changed.getBeforeBuilder(), TargetPorts.of(target).applyTo(step.getBefore().getSpec()), target);
+        return changed.build();
+    }
+
+    private boolean isAllowed(StackRollout rollback, Optional<DeployScope> scope) {
+        if (scope.isEmpty()) {
+            return true;
         }
-        return rollback.build();
-    }
-
-    /** Returns the revision that undoing the step restores, if it meets the condition. */
-    private Optional<Revision> restored(StackStepOrBuilder step, BiPredicate<ReleaseHistory, Revision> condition) {
-        return state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched() && !step.getFilesOnly())
-                .flatMap(service -> state.revision(service.getId(), step.getBefore().getRevision()))
-                .filter(revision -> condition.test(releasesOf(revision), revision));
-    }
-
-    private boolean isFailedManualUpdate(ReleaseHistory releases, Revision revision) {
-        return !releases.hasWorked(revision) && history().withRelease(releases.service(), revision).isEmpty();
-    }
-
-    private ReleaseHistory releasesOf(Revision revision) {
-        return new ReleaseHistory(state, state.service(revision.getServiceId()).orElseThrow());
-    }
-
-    private boolean isAllowed(StackRollout rollback, DeployScope scope) {
         // This undoes more than the deployer's own change, so the checks that the deployment has passed do not count.
         StackRollout.Builder protecting = rollback.toBuilder().clearDeployScope();
         KeptProtections.addTo(protecting, state);
         try {
-            new DeployPolicy(state, scope).checkRollback(protecting.build());
+            new DeployPolicy(state, scope.get()).checkRollback(protecting.build());
             return true;
         } catch (RejectedException rejection) {
             return false;

@@ -62,6 +62,8 @@ final class ReleaseOracle {
     private final Map<String, Build> builds = new TreeMap<>();
     /** The content that {@code secret update} had rolled out while each revision was current. */
     private final Map<Long, Long> rolledOutByRevision = new HashMap<>();
+    /** A deployment that supersedes unfinished ones began with the first of them. */
+    private final Map<Long, Long> firstIndexByDeployment = new HashMap<>();
     private Optional<BeforeContentUpdate> contentUpdate = Optional.empty();
     private Optional<Choice> stackChoice = Optional.empty();
     private boolean serviceMayRollBack;
@@ -113,13 +115,19 @@ final class ReleaseOracle {
 
     private void onStackChanged(ClusterState before, ClusterState after, Command command) {
         stackMayRollBack |= command == Command.DEPLOYMENT;
+        long index = SimulatedSite.deployment(after).getIndex();
+        if (command == Command.DEPLOYMENT
+                && SimulatedSite.deployment(before).getState() == RolloutState.ROLLOUT_STATE_UPDATING) {
+            long superseded = SimulatedSite.deployment(before).getIndex();
+            firstIndexByDeployment.put(index, firstIndexByDeployment.getOrDefault(superseded, superseded));
+        }
         if (!TeamOracle.startsStackRollback(before, after, command)) {
             return;
         }
         check(stackMayRollBack || command != Command.NONE, "rule 6: the stack rolls itself back twice", command);
         stackMayRollBack = false;
         // The command means a deployment, and whatever has followed it.
-        long undone = SimulatedSite.deployment(after).getIndex();
+        long undone = firstIndexByDeployment.getOrDefault(index, index);
         boolean retried = command == Command.STACK_ROLLBACK
                 && SimulatedSite.deployment(before).getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
         boolean namesTarget = command == Command.STACK_ROLLBACK_TO || (retried && stackChoice.isEmpty());

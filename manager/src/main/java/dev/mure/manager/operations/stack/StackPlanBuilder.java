@@ -12,6 +12,8 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.rollout.ReleaseHistory;
+import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.planning.stack.OmittedServices;
@@ -116,7 +118,7 @@ final class StackPlanBuilder {
         steps.forEach((name, candidate) -> Optional.ofNullable(deployed.get(name)).ifPresent(candidate::setDeployed));
         Set<String> definedServices = steps.values().stream().filter(StackStep.Builder::hasNext)
                 .map(StackStep.Builder::getServiceName).collect(Collectors.toSet());
-        unfinished.getStepsList().stream().filter(StackStep::getTouched)
+        unfinished.getStepsList().stream().filter(earlier -> earlier.getTouched() && !isOvertaken(earlier, unfinished))
                 .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), definedServices));
         List<StackStep> ownSteps = steps.values().stream().map(StackStep.Builder::build)
                 .filter(candidate -> transaction.state().serviceByName(candidate.getServiceName())
@@ -147,6 +149,16 @@ final class StackPlanBuilder {
         warnings.addAll(ProtectionWarnings.of(transaction.state(), dryRun.mutations()));
         response.addAllWarnings(warnings);
         return planned;
+    }
+
+    /** True if a rollback has restored the step's service, and a user has given it another release since. */
+    private boolean isOvertaken(StackStep step, StackRollout unfinished) {
+        ClusterState state = transaction.state();
+        Optional<Service> service = state.serviceByName(step.getServiceName()).filter(found -> !found.hasJob());
+        boolean started = step.getProgress() == Progress.UNDER_WAY || step.getProgress() == Progress.DONE;
+        return StackStates.isRollback(unfinished) && started && service.isPresent()
+                && state.revision(service.get().getId(), step.getRevision())
+                        .filter(restored -> !new ReleaseHistory(state, service.get()).isCurrent(restored)).isPresent();
     }
 
     /** Checks the result of all steps, because a domain and its secret may change in the same deployment. */

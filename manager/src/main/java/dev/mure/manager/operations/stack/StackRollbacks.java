@@ -126,7 +126,6 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         deployment.getStepsList().forEach(step -> remaining.put(step.getServiceName(), step));
         StackRollout.Builder rollback =
                 deployment.toBuilder().setReturnsTo(target.getNumber()).clearSteps().clearReplacedFileIds();
-        Set<String> fileIds = new LinkedHashSet<>();
         for (DeployedService deployed : target.getServicesList()) {
             String name = deployed.getSettings().getName();
             StackStep.Builder step = Objects.requireNonNullElse(remaining.remove(name), StackStep.getDefaultInstance())
@@ -135,7 +134,6 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
             Optional<Revision> revision = history().revision(deployed);
             if (service.isPresent() && revision.isPresent()) {
                 setTarget(step, service.get(), version(deployed, revision.get()));
-                fileIds.addAll(replacedOwnFiles(revision.get()));
             }
             rollback.addSteps(step);
         }
@@ -148,14 +146,26 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
                 rollback.addSteps(step);
             }
         }
-        // These include the secrets that no task mounts, such as a domain's. The first version of each name prevails.
+        return rollback.addAllReplacedFileIds(restoredFileIds(deployment, target.getNumber())).build();
+    }
+
+    /** Returns the versions of secrets and configs that become current again. The first of each name prevails. */
+    private Set<String> restoredFileIds(StackRollout deployment, long targetNumber) {
+        // As recorded: a service that stays on a later release does not choose the content for the others.
+        StackDeployment target = history().find(targetNumber).orElseThrow();
+        Set<String> fileIds = new LinkedHashSet<>();
+        for (DeployedService deployed : target.getServicesList()) {
+            history().service(deployed).flatMap(_ -> history().revision(deployed))
+                    .ifPresent(revision -> fileIds.addAll(replacedOwnFiles(revision)));
+        }
+        // These include the secrets that no task mounts, such as a domain's.
         for (StackRollout later : List.of(object.getStack().getPrevious(), object.getStack().getRollout())) {
             if (later.getIndex() > target.getRolloutIndex() && !StackStates.isRollback(later)) {
                 fileIds.addAll(later.getReplacedFileIdsList());
             }
         }
         fileIds.addAll(deployment.getReplacedFileIdsList());
-        return rollback.addAllReplacedFileIds(fileIds).build();
+        return fileIds;
     }
 
     private static ServiceVersion version(DeployedService deployed, Revision revision) {

@@ -116,8 +116,10 @@ record RepairAdvice(ClusterState state, Service service) {
         boolean unsafe = StackStates.rollbackTarget(stack.getStack())
                 .flatMap(last -> RollbackTargets.lastGoodDeployment(new StackHistory(state, stack.getStack()), last))
                 .filter(this::revertsUpgrade).isPresent();
+        // Without a good release, that rollback would restore a bad one, rather than one that has served well.
+        boolean needsNamedTarget = targets().lastGoodRelease().isEmpty() && targets().provenTarget().isPresent();
         return Optional.of(new Advice("roll back the deployment" + suffix, "mure stack rollback " + stack.getName()))
-                .filter(_ -> !unsafe);
+                .filter(_ -> !unsafe && !needsNamedTarget);
     }
 
     /** True if returning to the deployment would downgrade other people's software on its data, in another service. */

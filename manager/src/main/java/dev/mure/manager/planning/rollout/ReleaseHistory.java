@@ -60,7 +60,7 @@ public record ReleaseHistory(ClusterState state, Service service) {
         return revisions().filter(revision -> Rotations.isSameRelease(state, service, revision, release)).toList();
     }
 
-    boolean isCurrent(Revision revision) {
+    public boolean isCurrent(Revision revision) {
         return state.currentRevision(service)
                 .filter(current -> Rotations.isSameRelease(state, service, current, revision)).isPresent();
     }

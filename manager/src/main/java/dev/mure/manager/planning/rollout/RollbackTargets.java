@@ -96,7 +96,7 @@ public record RollbackTargets(ClusterState state, Service service) {
     /** Returns the target to recommend. During an outage, a release that only looks good would prolong it. */
     public Optional<Revision> advisedTarget() {
         boolean isDown = state.currentRevision(service).filter(current -> !current.getFailedRequests().isEmpty())
-                .isPresent() || hasRolledBack();
+                .isPresent() || state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
         return isDown ? provenTarget() : lastGoodRelease().or(this::provenTarget);
     }
 
@@ -212,8 +212,8 @@ public record RollbackTargets(ClusterState state, Service service) {
     }
 
     /**
-     * Returns the last good release of a step's service, if the step has replaced a release that is bad or unproven.
-     * Empty if the step's own previous version is the target.
+     * Returns the last good release of a step's service, if the step has replaced a release that is bad or unproven,
+     * or the service has gone further back already. Empty if the step's own previous version is the target.
      */
     public static Optional<Revision> forStep(StackHistory history, StackRolloutOrBuilder rollout,
             StackStepOrBuilder step) {
@@ -227,15 +227,19 @@ public record RollbackTargets(ClusterState state, Service service) {
         if (StackStates.isRollback(rollout) && releases.isCurrent(previous.get())) {
             return Optional.empty(); // A retry goes no further back.
         }
-        if (releases.isGood(previous.get())) {
-            return Optional.empty();
+        boolean hasLeftStep = !releases.isCurrent(previous.get()) && history.state()
+                .revision(targets.service().getId(), step.getRevision()).filter(releases::isCurrent).isEmpty();
+        Optional<Revision> returnedTo =
+                targets.goodUpTo(previous.get()).filter(good -> hasLeftStep && releases.isCurrent(good))
+                        .max(BY_LAST_USE);
+        if (returnedTo.isPresent() || releases.isGood(previous.get())) {
+            return returnedTo;
         }
-        Optional<Revision> good = targets.goodUpTo(previous.get()).max(BY_LAST_USE);
-        boolean hadTasks = spec.hasGlobal() || spec.getReplicated().getReplicas() > 0;
-        // A completed deployment vouches for its release, unless the service's own rollback has gone past it.
+        // A completed deployment vouches for its release. A release without replicas had no chance to become good.
         boolean unproven = targets.isManual(history, previous.get())
-                || (targets.hasRolledBack() && good.filter(releases::isCurrent).isPresent());
-        return good.filter(_ -> releases.isBad(previous.get()) || (hadTasks && unproven));
+                && (spec.hasGlobal() || spec.getReplicated().getReplicas() > 0);
+        return targets.goodUpTo(previous.get()).max(BY_LAST_USE)
+                .filter(_ -> unproven || releases.isBad(previous.get()));
     }
 
     /** Gives each service of the target its last good release that did not come with one of the undone deployments. */
@@ -270,10 +274,6 @@ public record RollbackTargets(ClusterState state, Service service) {
     private static Optional<Revision> previousRevision(ClusterState state, StackStepOrBuilder step) {
         return state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched() && !step.getFilesOnly())
                 .flatMap(service -> state.revision(service.getId(), step.getBefore().getRevision()));
-    }
-
-    private boolean hasRolledBack() {
-        return state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
     }
 
     private boolean isManual(StackHistory history, Revision release) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.service;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
@@ -39,8 +40,13 @@ public final class RolledBackContent {
             return rejected && Rotations.cameWithDeployment(current, newest.get())
                     && withContent.stream().noneMatch(revision -> revision.getStable() && !revision.getRejected());
         }
+        NamedObject version = newest.get().in(state).orElseThrow();
+        // A rollback across several deployments rejects only the last revision.
+        boolean skipped = !withContent.isEmpty() && used.flatMap(found -> found.in(state))
+                .filter(older -> older.getMeta().getCreatedVersion() < version.getMeta().getCreatedVersion())
+                .isPresent();
         // The rejected revision may have been pruned. Content without a stack is rolled out to all services at once.
-        return rejected || StackLabel.stackOf(newest.get().in(state).orElseThrow().getLabelsList()).isEmpty();
+        return rejected || skipped || StackLabel.stackOf(version.getLabelsList()).isEmpty();
     }
 
     /** Returns empty if the content has never changed. */

@@ -36,6 +36,13 @@
       <arg value="${home}/runtime/lib/security/cacerts" />
       <arg value=";" />
     </exec>
+    <!-- Java searches the class path for each listed security provider that the runtime lacks. That would load all of
+         Bouncy Castle before a program's first TLS connection. JdkLDAP is unused, and would follow a gap in the list. -->
+    <exec executable="sed" failonerror="true">
+      <arg line="-i -E" />
+      <arg value="/^security\.provider\.[0-9]+=(XMLDSig|SunPCSC|JdkLDAP|JdkSASL|SunPKCS11)/d" />
+      <arg value="${home}/runtime/conf/security/java.security" />
+    </exec>
     <!-- The launcher uses this line to name the AOT caches of this exact runtime. -->
     <loadfile property="build.of.jdk" srcFile="${jdk}/release">
       <filterchain>

@@ -103,9 +103,18 @@ archive() {
     rm -r "$work/archive"
 }
 
+# A missing provider makes Java search the class path, which delays every program's first TLS connection.
+assert_security_providers_exist() {
+    local listed loaded
+    listed=$(sed -n 's/^security\.provider\.[0-9]*=//p' "$1/conf/security/java.security" | xargs)
+    loaded=$("$1/bin/java" -XshowSettings:security:providers -version 2>&1 | sed -n 's/^ *Provider name: //p' | xargs)
+    [[ -n $listed && $listed = "$loaded" ]] || fail "the runtime lists the security providers $listed, but has $loaded"
+}
+
 manual() {
     [ "$older" = "$deb" ] || { skip 'the older package is installed'; return; }
     assert_caches_are_accepted "$work/root1/usr/bin/mure"
+    assert_security_providers_exist "$work/root1/usr/lib/mure/runtime"
     ! cmp -s /etc/ssl/certs/java/cacerts "$work/root1/usr/lib/mure/runtime/lib/security/cacerts" ||
         fail "the package contains the build machine's CAs"
     on 1 'mure help on-call | grep "^MOST MANAGERS ARE GONE"

@@ -30,7 +30,7 @@ class CliArchitectureTest {
                         "com.google.protobuf",
                         "com.google.gson.stream", "com.google.gson", "org.apache.commons.compress.archivers.tar",
                         "picocli",
-                        "org.jspecify..", "java..", "javax.net.ssl", "javax.security.auth.x500",
+                        "org.jspecify..", "java..", "javax.crypto.spec", "javax.net.ssl", "javax.security.auth.x500",
                         "com.sun.net.httpserver")
                 .check(CLASSES);
     }

@@ -17,6 +17,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import javax.crypto.spec.PBEParameterSpec;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -31,6 +32,7 @@ public final class ClientTls {
     static final String PROTOCOL = "TLSv1.3";
 
     private static final char[] NO_PASSWORD = {};
+    private static final int SALT_BYTES = 8;
 
     private final ClientCredentials credentials;
     /** The source of the credentials, for messages: a context or a file. */
@@ -72,7 +74,11 @@ public final class ClientTls {
                         + ": create a new one with 'mure swarm client-certificate' on a manager");
             }
             KeyStore keyStore = emptyKeyStore();
-            keyStore.setKeyEntry("client", key(credentials.key()), NO_PASSWORD, new Certificate[]{certificate});
+            // The store exists only in memory, and the default of 10,000 iterations would delay every command.
+            keyStore.setEntry("client",
+                    new KeyStore.PrivateKeyEntry(key(credentials.key()), new Certificate[]{certificate}),
+                    new KeyStore.PasswordProtection(NO_PASSWORD, "PBEWithHmacSHA256AndAES_256",
+                            new PBEParameterSpec(new byte[SALT_BYTES], 1)));
             KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
             keys.init(keyStore, NO_PASSWORD);
             KeyStore trusted = emptyKeyStore();

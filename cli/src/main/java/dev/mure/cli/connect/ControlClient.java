@@ -109,6 +109,10 @@ public final class ControlClient {
 
     /** Starts the retries of a stream that the caller resumes itself; see {@link ControlStreams#open}. */
     public Retries<Endpoint> newRetries(RetryBudget budget) {
+        if (managers.preferred() instanceof Endpoint.Tls remote) {
+            // Loading TLS takes seconds on a busy host, which must not count against the managers.
+            var _ = remote.tls().socketFactory();
+        }
         return new Retries<>(managers, budget, timer);
     }
 

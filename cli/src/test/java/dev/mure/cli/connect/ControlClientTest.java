@@ -3,6 +3,7 @@ package dev.mure.cli.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
@@ -224,6 +225,27 @@ class ControlClientTest {
                 .withMessageStartingWith(
                         "cannot reach a manager at unix://" + socket + ", http://127.0.0.1:1: none responds;");
         assertThat(time.elapsed()).isZero();
+    }
+
+    @Test
+    void loadsTheClientCertificateBeforeTheFirstAttempt() {
+        String damaged = """
+                -----BEGIN PRIVATE KEY-----
+                AAAA
+                -----END PRIVATE KEY-----
+                -----BEGIN CERTIFICATE-----
+                AAAA
+                -----END CERTIFICATE-----
+                -----BEGIN CERTIFICATE-----
+                AAAB
+                -----END CERTIFICATE-----
+                """;
+        ClientTls tls = new ClientTls(ClientCredentials.of(damaged, damaged, damaged), "a test");
+        ControlClient client = new ControlClient(List.of(new Endpoint.Tls("127.0.0.1", 1, tls)), time);
+
+        assertThatExceptionOfType(CommandException.class)
+                .isThrownBy(() -> client.call(LIST, ListServicesResponse.getDefaultInstance()))
+                .withMessageStartingWith("the client certificate of a test cannot be used");
     }
 
     @Test

@@ -174,13 +174,20 @@ public final class BindPlanner implements Planner {
                 }
             }
             if (departure.getIntended()) {
-                departures.removeIf(earlier -> earlier.getSlot() == task.getSlot());
+                dismissDepartures(task.getSlot());
             }
             departures.add(departure.setSlot(task.getSlot()).setToNodeId(node.getId()).setToNodeName(node.getName())
                     .setClockMillis(nowMillis).setForceUpdate(currentSpec.getForceUpdate()).build());
             if (departures.size() > RETAINED_DEPARTURES) {
                 departures.removeFirst();
             }
+        }
+
+        /** A departure of this planning round must stay in the record, from which its event is yet to be derived. */
+        private void dismissDepartures(int slot) {
+            departures.removeIf(earlier -> earlier.getSlot() == slot && earlier.getClockMillis() < nowMillis);
+            departures.replaceAll(
+                    earlier -> earlier.getSlot() == slot ? earlier.toBuilder().setIntended(true).build() : earlier);
         }
 
         private Optional<PathUse> findUse(String path, Predicate<PathUse> filter) {

@@ -165,7 +165,9 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     private List<Event> ofDepartures(Service service) {
         List<Event> events = new ArrayList<>();
         for (PathDeparture departure : BindRecords.of(after, service.getId()).getDeparturesList()) {
-            if (!BindRecords.of(before, service.getId()).getDeparturesList().contains(departure)) {
+            List<PathDeparture> known = BindRecords.of(before, service.getId()).getDeparturesList();
+            // A departure that has only been dismissed is not new.
+            if (!known.contains(departure) && !known.contains(departure.toBuilder().clearIntended().build())) {
                 Map<String, String> attributes = nameAttributes(service.getName());
                 putIfChanged(attributes, "problem", "none", "directory-left-behind");
                 attributes.put("problem.message", BindRecords.describe(service, departure));

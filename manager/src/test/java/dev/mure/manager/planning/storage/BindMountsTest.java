@@ -7,11 +7,15 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.events.BindRecords;
+import dev.mure.manager.state.events.TransactionWithEvents;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.HostCondition;
+import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -30,6 +34,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.Urgency;
 import java.util.ArrayList;
@@ -99,14 +104,29 @@ class BindMountsTest {
     }
 
     private static Scenario reject(Scenario web, String path) {
+        return observe(web, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
+                .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
+                .setError("invalid mount config for type \"bind\": bind source path does not exist: " + path));
+    }
+
+    private static Scenario observe(Scenario web, TaskStatus.Builder status) {
         Task task = web.newest(1);
         return web.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId())
                 .setNodeId(task.getNodeId())
                 .setSessionId(web.state().node(task.getNodeId()).orElseThrow().getSession().getId())
-                .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
-                        .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
-                        .setError(
-                                "invalid mount config for type \"bind\": bind source path does not exist: " + path))));
+                .setStatus(status)));
+    }
+
+    private static List<String> departureEvents(Scenario web) {
+        List<String> messages = new ArrayList<>();
+        ClusterState state = ClusterState.empty();
+        for (Transaction transaction : web.history()) {
+            TransactionWithEvents written = TransactionWithEvents.of(state, transaction, "");
+            written.transaction().getEventsList().stream().flatMap(event -> event.getAttributesList().stream())
+                    .map(Label::getValue).filter(text -> text.contains(PATH)).forEach(messages::add);
+            state = written.applied().state();
+        }
+        return messages;
     }
 
     private static List<Explanation> explain(Scenario web) {
@@ -295,6 +315,22 @@ class BindMountsTest {
 
         assertThat(settledPlacement(web.update(constrainedTo("n3")))).isEqualTo("1@n3");
         assertThat(explain(web)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShortStartElsewhereIsReportedOnceButNeedsNoNote(boolean startIsReportedFirst) {
+        Scenario web = startOnN3(idle(PATH)).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+                .availability("n3", Node.Availability.DRAIN);
+        ContainerStatus started = ContainerStatus.newBuilder().setStarted(true).build();
+        if (startIsReportedFirst) {
+            observe(web, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_STARTING).setContainer(started));
+        }
+        web.failWith(1, started);
+
+        assertThat(departureEvents(web)).containsExactly("web.1 started on n1, but /srv/db on n3 did not move with it",
+                "web.1 started on n3, but /srv/db on n1 did not move with it");
+        assertThat(explain(web).toString()).doesNotContain("did not move");
     }
 
     @Test

@@ -150,7 +150,7 @@ final class EvictionPlanner implements Planner {
                         budgetLeft -= TaskStates.isRunning(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
                     }
                 } else if (freeLanes > 0 && hasSingleTask(slot)) {
-                    Optional<Task> failed = lastFailedSuccessor(slot, old);
+                    Optional<Task> failed = slot.lastFailedSuccessor(old);
                     long retryAt = failed.map(this::retryAtMillis).orElse(0L);
                     if (nowMillis < retryAt) {
                         plan.wakeAt(TimerKey.service(service.getId()), retryAt);
@@ -227,13 +227,6 @@ final class EvictionPlanner implements Planner {
                             .node(old.getNodeId())
                             .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
                             .isPresent();
-        }
-
-        private Optional<Task> lastFailedSuccessor(Slot slot, Task old) {
-            return slot.tasks().stream()
-                    .filter(task -> task.getPredecessorId().equals(old.getId()) && TaskStates.isTerminal(task)
-                            && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN)
-                    .reduce((older, newer) -> newer);
         }
 
         /** A failed successor is retried with the backoff of the restart policy. */

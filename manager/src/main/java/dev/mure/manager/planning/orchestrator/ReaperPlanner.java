@@ -92,11 +92,17 @@ final class ReaperPlanner implements Planner {
         int surplus = retained.size() - limit;
         for (Task task : retained) {
             if (surplus > 0 && isHistory(state, task) && !last.equals(Optional.of(task))
-                    && !completesCurrentRun(state, task)) {
+                    && !completesCurrentRun(state, task) && !delaysNextSuccessor(state, slot, task)) {
                 prune(state, task, plan);
                 surplus--;
             }
         }
+    }
+
+    /** Without the last failed attempt to replace a live task, an eviction would retry in a tight loop. */
+    private static boolean delaysNextSuccessor(ClusterState state, Slot slot, Task task) {
+        return state.task(task.getPredecessorId()).filter(TaskStates::isDesired).flatMap(slot::lastFailedSuccessor)
+                .filter(task::equals).isPresent();
     }
 
     /** A stack's rollback may return a job to an earlier run, which would be repeated without its completed task. */

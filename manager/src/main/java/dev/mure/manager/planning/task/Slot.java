@@ -140,6 +140,14 @@ public record Slot(SlotId id, List<Task> tasks) {
         return tasks.stream().filter(other -> !other.getId().equals(task.getId())).toList();
     }
 
+    /** Returns the newest task that was meant to replace the given one, but terminated on its own. */
+    public Optional<Task> lastFailedSuccessor(Task old) {
+        return tasks.stream()
+                .filter(task -> task.getPredecessorId().equals(old.getId()) && TaskStates.isTerminal(task)
+                        && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN)
+                .reduce((older, newer) -> newer);
+    }
+
     private static boolean isRetained(Task task) {
         return task.getDesired().getState() != TaskState.TASK_STATE_REMOVE;
     }

@@ -9,6 +9,8 @@ import dev.mure.v1.Share;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the eviction of tasks from a drained node. */
 class EvictionPlannerTest {
@@ -120,9 +122,10 @@ class EvictionPlannerTest {
         assertThat(web.countRunning("v1")).as("on its own revision").isEqualTo(3);
     }
 
-    @Test
-    void retriesAFailingSuccessorWithBackoffWhileTheOldTaskServes() {
-        Scenario web = drain(onOneNode(1));
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 5})
+    void retriesAFailingSuccessorWithBackoffWhileTheOldTaskServes(int historyLimit) {
+        Scenario web = drain(onOneNode(1).updateCluster(cluster -> cluster.setTaskHistoryLimit(historyLimit)));
         web.observe(1, TaskState.TASK_STATE_REJECTED);
         assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running");
         web.advance(4_999);
@@ -133,6 +136,15 @@ class EvictionPlannerTest {
         assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running");
         web.advance(1).settle();
         assertThat(web.placement()).isEqualTo("1@n2");
+    }
+
+    @Test
+    void aFailedSuccessorIsPrunedWithTheOldTask() {
+        Scenario web = drain(onOneNode(1).updateCluster(cluster -> cluster.setTaskHistoryLimit(1)));
+        web.observe(1, TaskState.TASK_STATE_REJECTED);
+        assertThat(web.slot(1)).isEqualTo("v1 running/running, v1 shutdown/rejected");
+        web.advance(5_000).settle();
+        assertThat(web.slot(1)).isEqualTo("v1 running/running");
     }
 
     @Test

@@ -68,11 +68,18 @@ final class FaultRounds {
     /** Runs one round with an arbitrary disruption, such as an operator's action. */
     int run(String name, Runnable disruption) {
         String id = name + "-" + ROUNDS.incrementAndGet();
+        if (network instanceof Network.Loopback) {
+            return run(id, disruption, Optional.empty());
+        }
+        // Also removed after a failure, because the next round needs its port.
+        try (PublishedService published = PublishedService.start(cluster, network, "answering-in-" + id)) {
+            return run(id, disruption, Optional.of(published));
+        }
+    }
+
+    private int run(String id, Runnable disruption, Optional<PublishedService> published) {
         ObservedService bystander = startService("bystander-of-" + id);
         ObservedService service = startService(id);
-        Optional<PublishedService> published = network instanceof Network.Loopback
-                ? Optional.empty()
-                : Optional.of(PublishedService.start(cluster, network, "answering-in-" + id));
         List<Task> before = service.tasks();
         Map<String, SortedSet<Long>> bystanderProcesses = bystander.processes();
         int checkedCalls;
@@ -94,7 +101,6 @@ final class FaultRounds {
         }
         cluster.control().remove(service.name());
         cluster.control().remove(bystander.name());
-        published.ifPresent(PublishedService::remove);
         return checkedCalls;
     }
 

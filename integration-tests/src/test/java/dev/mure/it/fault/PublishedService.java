@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * A service with a published port, used to check that the tasks that respond through each node match the cluster state.
  * Each node needs its own host.
  */
-record PublishedService(ClusterHarness cluster, Network network, ObservedService service) {
+record PublishedService(ClusterHarness cluster, Network network, ObservedService service) implements AutoCloseable {
 
     private static final int PORT = 8123;
     private static final int REPLICAS = 3;
@@ -80,7 +80,8 @@ record PublishedService(ClusterHarness cluster, Network network, ObservedService
         }
     }
 
-    void remove() {
+    @Override
+    public void close() {
         cluster.control().remove(service.name());
     }
 }

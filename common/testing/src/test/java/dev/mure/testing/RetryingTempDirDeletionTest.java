@@ -10,6 +10,7 @@ import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchService;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,6 @@ class RetryingTempDirDeletionTest {
 
     @AfterAll
     static void nothingRemains() throws Exception {
-        assertThat(Objects.requireNonNull(lateWrite).get()).doesNotExist();
+        assertThat(Objects.requireNonNull(lateWrite).get(1, TimeUnit.MINUTES)).doesNotExist();
     }
 }

@@ -158,8 +158,10 @@ public final class HostImages {
     }
 
     /** Returns the program's shared libraries, including the dynamic loader. */
-    private static List<Path> libraries(String program) throws IOException {
-        try (Stream<String> lines = run(List.of("ldd", program)).toStringUtf8().lines()) {
+    public static List<Path> libraries(String program) throws IOException {
+        // ldd exits with 1 for a statically linked program.
+        List<String> command = List.of("sh", "-c", "ldd \"$0\" || [ $? = 1 ]", program);
+        try (Stream<String> lines = run(command).toStringUtf8().lines()) {
             return lines.map(LIBRARY::matcher).filter(Matcher::find).map(match -> Path.of(match.group(1))).toList();
         }
     }

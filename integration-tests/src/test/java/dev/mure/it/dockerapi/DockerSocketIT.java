@@ -116,11 +116,13 @@ class DockerSocketIT {
     /** Mounts the socket into a container, as proxies and dashboards do. */
     @Test
     void mountedSocketSurvivesAnAgentKill() throws IOException {
-        // Copy the client, because the engine's host may not have the same executables.
-        Path client = Files.copy(DockerEngine.client(), nodeSocket().resolveSibling("docker"));
+        StringBuilder mounts = new StringBuilder(mountCopy(DockerEngine.client(), Path.of("/docker")));
+        for (Path library : HostImages.libraries(DockerEngine.client().toString())) {
+            mounts.append(mountCopy(library, library));
+        }
         MureCli docker = docker(nodeSocket());
-        docker.type("docker service create --name proxy --update-monitor 1s --mount " + MOUNT
-                + " --mount type=bind,source=" + client + ",target=/docker redis:3.0.6").succeeded();
+        docker.type("docker service create --name proxy --update-monitor 1s --mount " + MOUNT + mounts + " redis:3.0.6")
+                .succeeded();
         MureCli engine = docker(ENGINE.get().socket());
         String task = engine.type("docker ps --quiet --filter label=com.docker.swarm.service.name=proxy").succeeded()
                 .strip();
@@ -136,5 +138,11 @@ class DockerSocketIT {
             pending.forEach(result -> assertThat(result.join().succeeded()).isNotBlank());
         }
         docker.type("docker service rm proxy").succeeded();
+    }
+
+    /** Returns the flag that mounts a copy of the file, because the engine's host may not have the original. */
+    private static String mountCopy(Path file, Path target) throws IOException {
+        Path copy = Files.copy(file, nodeSocket().resolveSibling(target.getFileName()));
+        return " --mount type=bind,source=" + copy + ",target=" + target;
     }
 }

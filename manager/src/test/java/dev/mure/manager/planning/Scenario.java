@@ -20,6 +20,7 @@ import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.ErrorReason;
+import dev.mure.v1.Event;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.FileVersion;
 import dev.mure.v1.GenericResource;
@@ -550,6 +551,11 @@ public final class Scenario {
     /** Returns all transactions so far. */
     public List<Transaction> history() {
         return leader.history();
+    }
+
+    /** Returns the events that a leader derives from all transactions so far. */
+    public List<Event> events() {
+        return leader.events();
     }
 
     /** Returns the transactions that the planners produced so far. */

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.Scenario.Failover;
 import dev.mure.manager.planning.orchestrator.Planners;
+import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Event;
 import dev.mure.v1.LeaderElected;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
@@ -133,6 +135,17 @@ final class ScenarioLeader {
 
     List<Transaction> history() {
         return List.copyOf(history);
+    }
+
+    List<Event> events() {
+        List<Event> events = new ArrayList<>();
+        ClusterState replayed = ClusterState.empty();
+        for (Transaction transaction : history) {
+            TransactionWithEvents written = TransactionWithEvents.of(replayed, transaction, "");
+            events.addAll(written.transaction().getEventsList());
+            replayed = written.applied().state();
+        }
+        return events;
     }
 
     List<Transaction> decisions() {

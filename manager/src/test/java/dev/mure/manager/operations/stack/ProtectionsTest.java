@@ -13,11 +13,8 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.spec.ServiceDomain;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.domain.DomainText;
-import dev.mure.v1.Event;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject.KindCase;
@@ -25,10 +22,8 @@ import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackFile;
 import dev.mure.v1.StackSpec;
-import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateConfig.FailureAction;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -82,19 +77,9 @@ class ProtectionsTest extends DeployerFixture {
 
     /** Returns the address and the options of each event about a lost protection, over every single transaction. */
     private List<String> lossEvents() {
-        List<String> losses = new ArrayList<>();
-        ClusterState state = ClusterState.empty();
-        for (Transaction transaction : shop.cluster.history()) {
-            TransactionWithEvents written = TransactionWithEvents.of(state, transaction, "");
-            state = written.applied().state();
-            for (Event event : written.transaction().getEventsList()) {
-                if (event.getType().equals("domain")) {
-                    losses.add(
-                            event.getAttributesList().stream().map(Label::getValue).collect(Collectors.joining(" ")));
-                }
-            }
-        }
-        return losses;
+        return shop.cluster.events().stream().filter(event -> event.getType().equals("domain"))
+                .map(event -> event.getAttributesList().stream().map(Label::getValue).collect(Collectors.joining(" ")))
+                .toList();
     }
 
     @ParameterizedTest

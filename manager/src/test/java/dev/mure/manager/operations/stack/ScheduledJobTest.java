@@ -15,9 +15,6 @@ import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.manager.state.store.Applier;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Event;
 import dev.mure.v1.GlobalJobMode;
@@ -35,11 +32,9 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
-import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateServiceResponse;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
@@ -189,18 +184,8 @@ class ScheduledJobTest {
         assertThat(tasks()).hasSize(1);
         assertThat(runs()).singleElement().extracting(ScheduledRun::getState).isEqualTo(ScheduledRun.State.FAILED);
         assertThat(new ServiceViews(stack.state()).service(job()).getTrouble()).startsWith("the last run failed: ");
-        assertThat(events()).flatExtracting(Event::getAttributesList)
+        assertThat(cluster.events()).flatExtracting(Event::getAttributesList)
                 .containsOnlyOnce(Label.newBuilder().setKey("run.result").setValue("failed").build());
-    }
-
-    private List<Event> events() {
-        List<Event> events = new ArrayList<>();
-        ClusterState state = ClusterState.empty();
-        for (Transaction transaction : cluster.history()) {
-            events.addAll(TransactionWithEvents.of(state, transaction, "").transaction().getEventsList());
-            state = Applier.applyAhead(state, transaction).state();
-        }
-        return events;
     }
 
     @Test

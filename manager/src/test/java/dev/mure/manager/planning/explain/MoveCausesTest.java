@@ -6,15 +6,11 @@ import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
-import dev.mure.v1.Transaction;
 import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeMove.Phase;
 import dev.mure.v1.VolumeResult;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -117,20 +113,16 @@ class MoveCausesTest {
     @Test
     void aMoveThatEndsAsRequestedIsNoProblemButLeavesEvents() throws Exception {
         MoveScenario cluster = new MoveScenario();
-        int earlier = cluster.web.history().size();
+        int earlier = cluster.web.events().size();
         cluster.moveTo("n2").decide(new CancelVolumeMove("data"));
         assertThat(explain(cluster.web)).isEmpty();
         assertThat(explain(cluster.moveTo("n3").runUntil(Phase.COMPLETED).web.settle())).isEmpty();
 
-        ClusterState state = ClusterState.empty();
-        List<String> events = new ArrayList<>();
-        for (Transaction transaction : cluster.web.history()) {
-            state = TransactionWithEvents.of(state, transaction, "").applied().state();
-        }
-        state.eventsAfter(earlier).values().stream().flatMap(List::stream)
+        List<String> events = cluster.web.events().stream().skip(earlier)
                 .filter(event -> event.getType().equals("volume"))
-                .forEach(event -> events.add(event.getAttributesList().stream()
-                        .map(label -> label.getKey() + '=' + label.getValue()).collect(Collectors.joining(" "))));
+                .map(event -> event.getAttributesList().stream().map(label -> label.getKey() + '=' + label.getValue())
+                        .collect(Collectors.joining(" ")))
+                .toList();
         assertThat(events).containsExactly("from=n1 move=started name=data to=n2",
                 "from=n1 message=a user cancelled it move=cancelled name=data to=n2",
                 "from=n1 move=started name=data to=n3", "from=n1 move=completed name=data to=n3");

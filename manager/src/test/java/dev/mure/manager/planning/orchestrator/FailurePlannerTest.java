@@ -11,7 +11,6 @@ import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerStatus;
-import dev.mure.v1.Event;
 import dev.mure.v1.FailureHistory;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Label;
@@ -56,19 +55,10 @@ class FailurePlannerTest {
 
     /** Returns the attributes of all failure events so far. */
     private static List<Map<String, String>> events(Scenario web) {
-        List<Map<String, String>> events = new ArrayList<>();
-        ClusterState state = ClusterState.empty();
-        for (Transaction transaction : web.history()) {
-            TransactionWithEvents written = TransactionWithEvents.of(state, transaction, "");
-            for (Event event : written.transaction().getEventsList()) {
-                if (event.getAction().equals("task-failed")) {
-                    events.add(event.getAttributesList().stream()
-                            .collect(Collectors.toMap(Label::getKey, Label::getValue)));
-                }
-            }
-            state = written.applied().state();
-        }
-        return events;
+        return web.events().stream().filter(event -> event.getAction().equals("task-failed"))
+                .map(event -> event.getAttributesList().stream()
+                        .collect(Collectors.toMap(Label::getKey, Label::getValue)))
+                .toList();
     }
 
     private static int accountedFor(List<Map<String, String>> events) {

@@ -7,8 +7,6 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.events.BindRecords;
-import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
@@ -34,7 +32,6 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
-import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.Urgency;
 import java.util.ArrayList;
@@ -118,15 +115,8 @@ class BindMountsTest {
     }
 
     private static List<String> departureEvents(Scenario web) {
-        List<String> messages = new ArrayList<>();
-        ClusterState state = ClusterState.empty();
-        for (Transaction transaction : web.history()) {
-            TransactionWithEvents written = TransactionWithEvents.of(state, transaction, "");
-            written.transaction().getEventsList().stream().flatMap(event -> event.getAttributesList().stream())
-                    .map(Label::getValue).filter(text -> text.contains(PATH)).forEach(messages::add);
-            state = written.applied().state();
-        }
-        return messages;
+        return web.events().stream().flatMap(event -> event.getAttributesList().stream()).map(Label::getValue)
+                .filter(text -> text.contains(PATH)).toList();
     }
 
     private static List<Explanation> explain(Scenario web) {

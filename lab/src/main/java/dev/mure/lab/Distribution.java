@@ -91,8 +91,8 @@ public record Distribution(Path launcher, Map<String, String> environment) {
 
     /** Returns the output of a run that did not create all caches. */
     private Optional<String> train() {
-        Path logFile = launcher.resolveSibling("aot-cache.log");
         try {
+            Path logFile = Files.createTempFile("mure-aot-cache-", ".log");
             ProcessBuilder builder = new ProcessBuilder(List.of(launcher.toString(), "aot-cache"))
                     .redirectErrorStream(true)
                     .redirectOutput(logFile.toFile());
@@ -102,14 +102,12 @@ public record Distribution(Path launcher, Map<String, String> environment) {
             Process process = builder.start();
             if (!process.waitFor(TRAINING_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure("mure aot-cache did not exit within " + TRAINING_TIMEOUT_SECONDS + " s");
+                throw new LabFailure(
+                        "mure aot-cache did not exit within " + TRAINING_TIMEOUT_SECONDS + " s: see " + logFile);
             }
             String output = Files.readString(logFile);
-            if (output.contains("no start-up cache for")) {
-                return Optional.of(output);
-            }
             Files.delete(logFile);
-            return Optional.empty();
+            return output.contains("no start-up cache for") ? Optional.of(output) : Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

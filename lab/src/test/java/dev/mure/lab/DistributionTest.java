@@ -1,0 +1,71 @@
+package dev.mure.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Runs the real launcher on a fake JDK, because a real training run takes a minute. */
+@EnabledOnOs(OS.LINUX)
+@Isolated("a script cannot be executed while a process that another test is starting still has it open for writing")
+class DistributionTest {
+
+    private static final int CALLERS = 8;
+    private static final String FAKE_JAVA = """
+            #!/bin/sh
+            for argument; do
+                case $argument in
+                    demo)
+                        echo demo >>"$MURE_JAVA_HOME/training-runs"
+                        for main in cli.Mure manager.ManagerMain agent.AgentMain; do
+                            touch "$MURE_AOT_RECORD/dev.mure.$main.1"
+                        done
+                        ;;
+                    -XX:AOTCache=*/cache) echo classes >"${argument#*=}" ;;
+                esac
+            done
+            """;
+
+    @Test
+    void concurrentCallersShareOneTrainingRun(@TempDir Path home, @TempDir Path jdk) throws Exception {
+        write(home.resolve("bin/mure"), Files.readString(Path.of("../cli/src/main/dist/bin/mure")));
+        for (String file : List.of("build", "cli.classpath", "manager.classpath", "agent.classpath")) {
+            write(home.resolve("lib").resolve(file), "1\n");
+        }
+        write(jdk.resolve("bin/java"), FAKE_JAVA);
+        write(jdk.resolve("release"), "JAVA_VERSION=25\n");
+
+        Callable<Distribution> prepare = () -> Distribution.in(home, Map.of("MURE_JAVA_HOME", jdk.toString()));
+        ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
+        try {
+            for (Future<Distribution> prepared : callers.invokeAll(Collections.nCopies(CALLERS, prepare))) {
+                prepared.get();
+            }
+        } finally {
+            callers.shutdown();
+        }
+
+        assertThat(jdk.resolve("training-runs")).hasContent("demo");
+        assertThat(home.resolve("lib").toFile().list()).contains("cli-25-1.aot", "manager-25-1.aot", "agent-25-1.aot");
+        assertThat(home.resolve("bin").toFile().list()).containsExactly("mure");
+    }
+
+    private static void write(Path file, String content) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.setPosixFilePermissions(Files.writeString(file, content), PosixFilePermissions.fromString("rwx------"));
+    }
+}

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 final class FileOwners {
 
-    private static final String ROOT = "0";
+    static final String ROOT = "0";
     /** The kernel leaves the owner unchanged for this id, so the file still belongs to root. */
     private static final long UNCHANGED = 0xFFFF_FFFFL;
     private static final Pattern NUMBER = Pattern.compile("[+-]?[0-9]+");

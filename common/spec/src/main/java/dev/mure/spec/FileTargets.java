@@ -17,11 +17,11 @@ import java.util.regex.Pattern;
 /** Applies defaults to, and validates, the targets of a task's secrets and configs. */
 final class FileTargets {
 
+    static final int DEFAULT_MODE = 0444;
     private static final String SECRETS_DIRECTORY = "/run/secrets";
     private static final String ROOT = "";
     /** An absolute path in which no segment is empty, {@code .} or {@code ..}. */
     private static final Pattern PATH = Pattern.compile("(/(?!\\.{1,2}(/|$))[^/\0]+)++");
-    private static final int DEFAULT_MODE = 0444;
     private static final int MAX_MODE = 0777;
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
     private static final Comparator<SecretReference> SECRET_ORDER = Comparator

@@ -1,30 +1,17 @@
 package dev.mure.spec;
 
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
-import com.google.protobuf.util.Durations;
-import dev.mure.node.template.GoDuration;
-import dev.mure.spec.domain.DomainText;
-import dev.mure.spec.host.DeviceText;
-import dev.mure.v1.ConfigReference;
-import dev.mure.v1.DeviceMapping;
-import dev.mure.v1.DeviceRequest;
+import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Difference;
-import dev.mure.v1.Domain;
-import dev.mure.v1.IngressPort;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Label;
-import dev.mure.v1.Mount;
-import dev.mure.v1.NetworkAttachment;
-import dev.mure.v1.PortConfig;
-import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,8 +36,16 @@ public final class SpecDifference {
 
     public static List<Difference> of(ServiceSpec before, ServiceSpec after) {
         SpecDifference difference = new SpecDifference();
-        difference.compare("", before, after);
+        difference.compare("", withEndpointMode(before), withEndpointMode(after));
         return List.copyOf(difference.differences);
+    }
+
+    /** A stored spec omits an endpoint that has only the default mode. */
+    private static ServiceSpec withEndpointMode(ServiceSpec spec) {
+        if (spec.getEndpoint().getMode() != EndpointSpec.Mode.MODE_UNSPECIFIED) {
+            return spec;
+        }
+        return spec.toBuilder().setEndpoint(spec.getEndpoint().toBuilder().setMode(EndpointSpec.Mode.VIP)).build();
     }
 
     /** Formats a difference as a human-readable line, with short image digests. */
@@ -88,7 +83,7 @@ public final class SpecDifference {
         List<?> nonEmpty = before.isEmpty() ? after : before;
         boolean keyed = nonEmpty.getFirst() instanceof Label || path.endsWith(".env");
         if (!keyed) {
-            add(path, formatList(before), formatList(after));
+            addLists(path, before, after);
             return;
         }
         Map<String, String> oldValue = byKey(before);
@@ -96,11 +91,20 @@ public final class SpecDifference {
         TreeSet<String> keys = new TreeSet<>(oldValue.keySet());
         keys.addAll(newValue.keySet());
         if (oldValue.equals(newValue)) {
-            add(path, formatList(before), formatList(after));
+            addLists(path, before, after);
         }
         for (String key : keys) {
             add(path + '.' + key, oldValue.getOrDefault(key, NONE), newValue.getOrDefault(key, NONE));
         }
+    }
+
+    /** Quotes the elements if the lists would otherwise read the same, as after splitting an argument in two. */
+    private void addLists(String path, List<?> before, List<?> after) {
+        UnaryOperator<String> quoting = UnaryOperator.identity();
+        if (formatList(before, quoting).equals(formatList(after, quoting))) {
+            quoting = ShellQuoting::quote;
+        }
+        add(path, formatList(before, quoting), formatList(after, quoting));
     }
 
     private static Map<String, String> byKey(List<?> entries) {
@@ -154,45 +158,13 @@ public final class SpecDifference {
             return NONE;
         }
         Object value = holder.getField(field);
-        return value instanceof String string && string.isEmpty() ? NONE : formatValue(value);
+        return value instanceof String string && string.isEmpty() ? NONE : SpecValueText.format(value);
     }
 
-    private static String formatList(List<?> values) {
+    private static String formatList(List<?> values, UnaryOperator<String> quoting) {
         return values.isEmpty()
                 ? NONE
-                : values.stream().map(SpecDifference::formatValue).collect(Collectors.joining(" "));
-    }
-
-    private static String formatValue(Object value) {
-        return switch (value) {
-            case Duration duration -> GoDuration.formatMillis(Durations.toMillis(duration));
-            case Share share -> share.hasPercent()
-                    ? share.getPercent() + "%"
-                    : Integer.toUnsignedString(share.getCount());
-            case PortConfig port -> port.getPublishedPort() + ":" + port.getTargetPort() + '/'
-                    + port.getProtocol().name().toLowerCase(Locale.ROOT);
-            case IngressPort port -> (port.getOnlyAt().isEmpty() ? "" : port.getOnlyAt() + ':')
-                    + port.getPublishedPort() + ':' + port.getTargetPort() + '/'
-                    + port.getProtocol().name().toLowerCase(Locale.ROOT)
-                    + (port.getClientAddressKept() ? ",client-address=kept" : "");
-            case SecretReference secret -> formatFile(secret.getSecretName(), secret.getSecretId());
-            case ConfigReference config -> formatFile(config.getConfigName(), config.getConfigId());
-            case NetworkAttachment network -> network.getTarget() + network.getAliasesList()
-                    .stream()
-                    .map(alias -> ",alias=" + alias)
-                    .collect(Collectors.joining());
-            case Domain domain -> DomainText.format(domain);
-            case Mount mount -> MountText.of(mount);
-            case DeviceMapping device -> DeviceText.format(device);
-            case DeviceRequest request -> DeviceText.format(request);
-            case EnumValueDescriptor constant -> constant.getName().toLowerCase(Locale.ROOT).replace('_', '-');
-            default -> value.toString();
-        };
-    }
-
-    /** Formats a secret or config with the short id of its version, as listings show it. */
-    private static String formatFile(String name, String id) {
-        return name + '@' + id.substring(0, Math.min(12, id.length()));
+                : values.stream().map(SpecValueText::format).map(quoting).collect(Collectors.joining(" "));
     }
 
     private static String sanitize(String text) {

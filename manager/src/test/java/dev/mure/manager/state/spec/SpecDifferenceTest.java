@@ -6,6 +6,8 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.PortConfig;
@@ -62,13 +64,39 @@ class SpecDifferenceTest {
                         "endpoint.ports: (none) -> lo:8080:80/tcp,client-address=kept"),
                 change(spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.role==worker"),
                         "task.placement.constraints: (none) -> node.role==worker"),
+                change(spec -> spec.getEndpointBuilder().setMode(EndpointSpec.Mode.DNSRR),
+                        "endpoint.mode: vip -> dnsrr"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().addUlimitsBuilder().setName("nofile")
+                        .setSoft(1024).setHard(2048), "task.container.ulimits: (none) -> nofile=1024:2048"),
+                change(spec -> spec.getTaskBuilder().getPlacementBuilder().addPreferencesBuilder().getSpreadBuilder()
+                        .setSpreadDescriptor("node.labels.zone"),
+                        "task.placement.preferences: (none) -> spread=node.labels.zone"),
+                change(spec -> spec.getTaskBuilder().getPlacementBuilder().addPlatformsBuilder().setOs("linux")
+                        .setArchitecture("arm64"), "task.placement.platforms: (none) -> linux/arm64"),
+                change(spec -> spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder()
+                        .addGenericResourcesBuilder().getDiscreteResourceSpecBuilder().setKind("gpu").setValue(2),
+                        "task.resources.reservations.generic_resources: (none) -> gpu=2"),
+                change(spec -> spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder()
+                        .addGenericResourcesBuilder().getNamedResourceSpecBuilder().setKind("gpu").setValue("GPU-1"),
+                        "task.resources.reservations.generic_resources: (none) -> gpu=GPU-1"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().getSecretsBuilder(0).getFileBuilder()
+                        .setName("password").setUid("70").setGid("71").setMode(0400),
+                        "task.container.secrets: db@s1 -> db@s1,target=password,uid=70,gid=71,mode=0400"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().getSecretsBuilder(0).clearFile()
+                        .setEnv("PASSWORD"), "task.container.secrets: db@s1 -> db@s1,env=PASSWORD"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().getSecretsBuilder(0).setEnv("PASSWORD"),
+                        "task.container.secrets: db@s1 -> db@s1,target=db,env=PASSWORD"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().getConfigsBuilder(0).getFileBuilder()
+                        .setName("/etc/site"), "task.container.configs: site@c1 -> site@c1,target=/etc/site"),
+                change(spec -> spec.getTaskBuilder().getContainerBuilder().setCommand(0, "serve").addCommand("-q"),
+                        "task.container.command: 'serve -q' -> serve -q"),
                 change(spec -> spec.getTaskBuilder().setForceUpdate(1), "task.force_update: 0 -> 1"));
     }
 
     private static Arguments change(Consumer<ServiceSpec.Builder> change, String line) {
         ServiceSpec.Builder after = before().toBuilder();
         change.accept(after);
-        return Arguments.argumentSet(line, after.build(), line);
+        return Arguments.argumentSet(line, SpecDefaults.complete(after.build()), line);
     }
 
     @ParameterizedTest
@@ -94,7 +122,10 @@ class SpecDifferenceTest {
 
     private static ServiceSpec before() {
         ServiceSpec.Builder spec = SpecSamples.redis("web", "redis:3.0.6").toBuilder().addLabels(label("a", "1"));
-        spec.getTaskBuilder().getContainerBuilder().addEnv("MODE=slow");
+        ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder();
+        container.addEnv("MODE=slow").addCommand("serve -q");
+        container.addSecretsBuilder().setSecretName("db").setSecretId("s1");
+        container.addConfigsBuilder().setConfigName("site").setConfigId("c1");
         return SpecDefaults.complete(spec.build());
     }
 

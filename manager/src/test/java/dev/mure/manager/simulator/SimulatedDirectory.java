@@ -32,6 +32,9 @@ final class SimulatedDirectory {
     private final Map<String, PathCopy> copies = new TreeMap<>();
     private final List<String> expectedEvents = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
+    private final List<String> createdTasks = new ArrayList<>();
+    /** An index into {@link #createdTasks}. */
+    private int lastWriter;
     private long writes;
     /** The node with the last write; empty while there is no data. */
     private String currentNode = "";
@@ -77,15 +80,20 @@ final class SimulatedDirectory {
 
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         List<Task> tasks = after.tasksOfSlot(service, 1);
-        Optional<String> writer = tasks.reversed().stream()
+        tasks.stream().map(Task::getId).filter(id -> before.task(id).isEmpty()).forEach(createdTasks::add);
+        Optional<Task> writer = tasks.reversed().stream()
                 .filter(task -> TaskStates.isDesired(task) && task.getStatus().getContainer().getStarted())
-                .map(Task::getNodeId).findFirst();
+                .findFirst();
         if (writer.isPresent()) {
-            if (!currentNode.isEmpty() && !currentNode.equals(writer.get())) {
-                expectedEvents.add(service + ".1 started on " + writer.get() + ", but " + path() + " on " + currentNode
+            String node = writer.get().getNodeId();
+            int position = createdTasks.indexOf(writer.get().getId());
+            if (!currentNode.isEmpty() && !currentNode.equals(node)) {
+                String action = position < lastWriter ? "fell back to its old task" : "started";
+                expectedEvents.add(service + ".1 " + action + " on " + node + ", but " + path() + " on " + currentNode
                         + " did not move with it");
             }
-            write(writer.get());
+            write(node);
+            lastWriter = position;
             used = true;
         }
         boolean available = after.node(currentNode).filter(node -> NodeUnavailability.of(node).isEmpty()).isPresent();

@@ -19,8 +19,6 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.TaskState;
-import dev.mure.v1.TaskStatus;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -220,14 +218,6 @@ public final class BindLocator {
                 .toList()).orElse(List.of());
     }
 
-    /** True if the task's program may have written. Older agents indicate that only by an exit code. */
-    public static boolean hasStarted(Task task) {
-        TaskStatus status = task.getStatus();
-        return TaskStates.isRunning(task) || status.getState() == TaskState.TASK_STATE_COMPLETE
-                || status.getRunningClockMillis() > 0 || status.getContainer().getStarted()
-                || status.getContainer().getExitCode() != 0;
-    }
-
     /** Returns the node of the slot's data by path. Until the record names the slot, the slot's tasks decide. */
     private Map<String, String> ownNodes(Task task) {
         Mounts mounts = mountsOf(task).orElse(null);
@@ -237,7 +227,7 @@ public final class BindLocator {
         Map<String, String> nodes = new TreeMap<>();
         for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
             // A pending task must assume that its predecessor is about to write.
-            if (hasStarted(other)
+            if (TaskStates.hasStarted(other)
                     || (EffectiveTaskState.isUnassigned(task) && EffectiveTaskState.mayBeRunning(state, other))) {
                 dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
             }

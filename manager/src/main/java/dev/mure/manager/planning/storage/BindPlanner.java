@@ -102,7 +102,7 @@ public final class BindPlanner implements Planner {
             Set<String> handled = new HashSet<>();
             for (Task task : state.tasksOfSlot(service.getId(), slot).reversed()) {
                 Optional<Node> node = state.node(task.getNodeId());
-                if (TaskStates.isDesired(task) && BindLocator.hasStarted(task) && node.isPresent()) {
+                if (TaskStates.isDesired(task) && TaskStates.hasStarted(task) && node.isPresent()) {
                     List<String> paths = new ArrayList<>(locator.dataPaths(task));
                     paths.removeAll(handled);
                     handled.addAll(paths);

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FailureKind;
@@ -66,7 +67,7 @@ public final class DataUpgrades {
     private static boolean isFailureOfProgram(ClusterState state, RolloutFailure failure) {
         return failure.getKind() == FailureKind.FAILURE_KIND_APPLICATION
                 || (failure.getKind() == FailureKind.FAILURE_KIND_NONE && !failure.getTaskId().isEmpty()
-                        && state.task(failure.getTaskId()).map(BindLocator::hasStarted).orElse(true));
+                        && state.task(failure.getTaskId()).map(TaskStates::hasStarted).orElse(true));
     }
 
     private static boolean changesImageOnData(ClusterState state, Service service, Revision earlier, Revision later) {
@@ -78,7 +79,7 @@ public final class DataUpgrades {
     private static boolean hasStarted(ClusterState state, Revision release) {
         for (Revision revision : state.revisionsOf(release.getServiceId())) {
             if (hasSameImage(revision, release) && (revision.getStable()
-                    || tasksOf(state, revision).stream().anyMatch(BindLocator::hasStarted))) {
+                    || tasksOf(state, revision).stream().anyMatch(TaskStates::hasStarted))) {
                 return true;
             }
         }

@@ -1,10 +1,12 @@
 package dev.mure.manager.state.events;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.PathDeparture;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -41,8 +43,30 @@ public final class BindRecords {
 
     /** Returns, for example, {@code db.1 started on n2, but /srv/db on n1 did not move with it}. */
     public static String describe(Service service, PathDeparture departure) {
-        return service.getName() + '.' + departure.getSlot() + " started on " + departure.getToNodeName() + ", but "
-                + String.join(", ", departure.getPathsList()) + " on " + departure.getFromNodeName()
+        return describe(service, departure, "started");
+    }
+
+    /** Describes a departure that is being recorded, while the state still has the tasks that caused it. */
+    static String describeNew(ClusterState state, Service service, PathDeparture departure) {
+        return describe(service, departure,
+                isFallback(state, service, departure) ? "fell back to its old task" : "started");
+    }
+
+    /** True if the slot's task is older than a task that has started on the node that the slot has left. */
+    private static boolean isFallback(ClusterState state, Service service, PathDeparture departure) {
+        boolean hasOlderTask = false;
+        for (Task task : state.tasksOfSlot(service.getId(), departure.getSlot())) {
+            if (hasOlderTask && TaskStates.hasStarted(task) && task.getNodeId().equals(departure.getFromNodeId())) {
+                return true;
+            }
+            hasOlderTask |= TaskStates.isDesired(task) && task.getNodeId().equals(departure.getToNodeId());
+        }
+        return false;
+    }
+
+    private static String describe(Service service, PathDeparture departure, String action) {
+        return service.getName() + '.' + departure.getSlot() + ' ' + action + " on " + departure.getToNodeName()
+                + ", but " + String.join(", ", departure.getPathsList()) + " on " + departure.getFromNodeName()
                 + " did not move with it";
     }
 }

@@ -170,7 +170,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             if (!known.contains(departure) && !known.contains(departure.toBuilder().clearIntended().build())) {
                 Map<String, String> attributes = nameAttributes(service.getName());
                 putIfChanged(attributes, "problem", "none", "directory-left-behind");
-                attributes.put("problem.message", BindRecords.describe(service, departure));
+                attributes.put("problem.message", BindRecords.describeNew(before, service, departure));
                 events.add(event("service", UPDATE, service.getId(), attributes));
             }
         }

@@ -37,6 +37,14 @@ public final class TaskStates {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 
+    /** True if the task's program may have written. Older agents indicate that only by an exit code. */
+    public static boolean hasStarted(Task task) {
+        TaskStatus status = task.getStatus();
+        return isRunning(task) || status.getState() == TaskState.TASK_STATE_COMPLETE
+                || status.getRunningClockMillis() > 0 || status.getContainer().getStarted()
+                || status.getContainer().getExitCode() != 0;
+    }
+
     /**
      * True if the task's desired state is at most RUNNING: it is to be prepared or run, not stopped or removed. It may
      * have terminated nevertheless.

@@ -319,7 +319,7 @@ class BindMountsTest {
         web.failWith(1, started);
 
         assertThat(departureEvents(web)).containsExactly("web.1 started on n1, but /srv/db on n3 did not move with it",
-                "web.1 started on n3, but /srv/db on n1 did not move with it");
+                "web.1 fell back to its old task on n3, but /srv/db on n1 did not move with it");
         assertThat(explain(web).toString()).doesNotContain("did not move");
     }
 

@@ -21,7 +21,6 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -140,8 +139,10 @@ public final class BindPlanner implements Planner {
                 return Optional.empty();
             }
             Set<String> best = locator.nodesWithData(service, currentSpec);
-            if (best.contains(task.getNodeId())
-                    || !Collections.disjoint(best, state.liveTasksByNode(service.getId()).keySet())) {
+            boolean usedByAnotherSlot = state.tasksOfService(service.getId()).stream().anyMatch(
+                    other -> other.getSlot() != task.getSlot() && TaskStates.isLive(other)
+                            && best.contains(other.getNodeId()));
+            if (best.contains(task.getNodeId()) || usedByAnotherSlot) {
                 return Optional.empty();
             }
             PathCopies copies = PathCopies.of(state, service);

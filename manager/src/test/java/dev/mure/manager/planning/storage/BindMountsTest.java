@@ -273,6 +273,17 @@ class BindMountsTest {
                 .isEqualTo("web.1 started on n3, but /srv/db on n1 did not move with it");
     }
 
+    @Test
+    void aFirstStartAwayFromTheContentIsReportedWhileItsReplacementWaitsThere() {
+        Scenario web = surveyed(idle(PATH), "5 EMPTY MISSING").availability("n1", Node.Availability.DRAIN).scale(1);
+        web.availability("n1", Node.Availability.ACTIVE).availability("n2", Node.Availability.DRAIN);
+        assertThat(web.newest(1).getNodeId()).isEqualTo("n1");
+
+        web.observe(web.oldest(1), TaskState.TASK_STATE_RUNNING);
+
+        assertThat(departureEvents(web)).containsExactly("web.1 started on n2, but /srv/db on n1 did not move with it");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void servicesThatShareAPathStartOnOneNode(boolean firstOnlyReads) {

@@ -232,13 +232,19 @@ public final class BindLocator {
                 dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
             }
         }
-        nodes.keySet().retainAll(mounts.data);
         for (String path : mounts.data) {
             String recorded = mounts.recordedNodes.get(new SlotPath(task.getSlot(), path));
             if (recorded != null) {
                 nodes.put(path, recorded);
             }
         }
+        // The slot may have fallen back to its old task in this planning round, which the record does not show yet.
+        for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
+            if (TaskStates.isDesired(other) && TaskStates.hasStarted(other)) {
+                dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
+            }
+        }
+        nodes.keySet().retainAll(mounts.data);
         // A job was idle when the service moved. It would otherwise migrate or back up the copy that was left behind.
         nodes.putAll(mounts.followedNodes);
         return nodes;

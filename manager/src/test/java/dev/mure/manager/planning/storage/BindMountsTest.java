@@ -335,6 +335,18 @@ class BindMountsTest {
     }
 
     @Test
+    void anUpdateThatAbandonsAStartElsewhereStaysWithTheOldTask() {
+        Scenario web = startOnN3(idle(PATH)).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+                .availability("n3", Node.Availability.DRAIN).update("v2").observe(1, TaskState.TASK_STATE_READY);
+        observe(web, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_STARTING)
+                .setContainer(ContainerStatus.newBuilder().setStarted(true)));
+
+        web.availability("n3", Node.Availability.ACTIVE).update("v3");
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n3");
+    }
+
+    @Test
     void aDirectoryThatWasMovedByHandGetsNoNote() {
         Scenario web = surveyed(startOnN3(idle(PATH)).scale(0).settle(), "MISSING 5 MISSING");
 

@@ -132,7 +132,11 @@ final class SimulatedSchedules {
     }
 
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
+        // One transaction can create a run's first task, end that run as stalled, and start the next.
+        Set<String> createdLater = new HashSet<>();
+        transaction.getMutationsList().forEach(mutation -> createdLater.add(mutation.getCreateTask().getId()));
         for (Mutation mutation : transaction.getMutationsList()) {
+            createdLater.remove(mutation.getCreateTask().getId());
             if (mutation.hasSetScheduleStatus()) {
                 SetScheduleStatus set = mutation.getSetScheduleStatus();
                 checkRuns(set.getServiceId(), set.getStatus());
@@ -140,7 +144,7 @@ final class SimulatedSchedules {
                     repeatRecentTimes();
                 }
             } else if (mutation.getCreateTask().getScheduledRun() > 0) {
-                checkFirstTask(after, mutation.getCreateTask());
+                checkFirstTask(after, mutation.getCreateTask(), createdLater);
             }
         }
         // A job that starts an ordinary run has no schedule to remember.
@@ -164,11 +168,12 @@ final class SimulatedSchedules {
         }
     }
 
-    private void checkFirstTask(ClusterState state, Task task) {
+    private void checkFirstTask(ClusterState state, Task task, Set<String> createdLater) {
         long ordinaryRun = CurrentSpec.run(state, task.getServiceId(), task.getRevision());
         if (runsWithTasks.add(task.getServiceId() + "/" + ordinaryRun + "/" + task.getScheduledRun())) {
             assertThat(state.tasksOfService(task.getServiceId()))
                     .as("tasks of earlier runs when " + Trace.task(task) + " is created")
+                    .filteredOn(other -> !createdLater.contains(other.getId()))
                     .filteredOn(other -> other.getScheduledRun() != task.getScheduledRun())
                     .noneMatch(other -> TaskStates.occupiesNode(other) && state.node(other.getNodeId()).isPresent());
         }

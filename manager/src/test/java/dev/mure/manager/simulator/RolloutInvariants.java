@@ -3,7 +3,6 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.rollout.MinHealthy;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.storage.MoveFence;
@@ -266,19 +265,19 @@ final class RolloutInvariants {
                 .flatMap(slot -> after.tasksOfSlot(rollout.getServiceId(), slot.getSlot()).stream())
                 .filter(TaskStates::isRunning)
                 .mapToLong(task -> task.getStatus().getRunningClockMillis()
-                        + MinHealthy.monitorMillis(rollout.getPolicy()) - after.clockMillis())
+                        + monitorMillis(rollout.getPolicy()) - after.clockMillis())
                 .max().orElse(0);
         assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove || probationLeft > 0)
                 .as("the deadline moves without progress")
                 .isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
-                + Math.max(MinHealthy.maxMillis(policy),
-                        policy.getSharesCount() > 0 ? MinHealthy.monitorMillis(policy) : 0);
+                + Math.max(minHealthyMillis(policy),
+                        policy.getSharesCount() > 0 ? monitorMillis(policy) : 0);
         long limit = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
         long firstBatchWait = RolloutStates.isRollback(rollout) || Durations.toMillis(policy.getMinHealthy()) > 0
                 ? 0
-                : Math.min(5_000, MinHealthy.monitorMillis(policy));
+                : Math.min(5_000, monitorMillis(policy));
         assertThat(deadline - after.clockMillis()).as("time until the deadline")
                 .isLessThanOrEqualTo(
                         limit + Math.max(Math.max(firstBatchWait, probationLeft), Durations.toMillis(policy.getDelay()))
@@ -288,6 +287,17 @@ final class RolloutInvariants {
     /** Services with a domain have a drain period of 30 s by default. */
     private static long drainMillis(Service service) {
         return ShutdownDelay.millis(service) + (service.getEndpoint().getDomainsCount() > 0 ? 30_000 : 0);
+    }
+
+    private static long monitorMillis(UpdateConfig policy) {
+        return orDefault(Durations.toMillis(policy.getMonitor()), 5_000);
+    }
+
+    /** A task that starts first may have to run for the monitor time. */
+    private static long minHealthyMillis(UpdateConfig policy) {
+        boolean mayStartFirst =
+                policy.getOrder() == UpdateConfig.Order.START_FIRST || policy.getOrder() == UpdateConfig.Order.AUTO;
+        return orDefault(Durations.toMillis(policy.getMinHealthy()), mayStartFirst ? monitorMillis(policy) : 0);
     }
 
     private static long orDefault(long millis, long fallback) {

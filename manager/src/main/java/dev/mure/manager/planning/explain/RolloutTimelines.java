@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.rollout.DisruptionBudget;
-import dev.mure.manager.planning.rollout.MinHealthy;
 import dev.mure.manager.planning.rollout.SlotPriority;
+import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
@@ -35,7 +35,7 @@ public final class RolloutTimelines {
 
     /** Limits the size of a timeline, because no client draws more slots and the timeline is sent repeatedly. */
     private static final int MAX_SLOTS = 100;
-    private static final long NEVER = Long.MAX_VALUE;
+    private static final long NEVER = SlotTimeline.UNKNOWN;
 
     /** The planner only counts lanes. For display, each slot is assigned the lane that becomes free first. */
     private record Lane(int number, long freeAtMillis) {}
@@ -48,7 +48,7 @@ public final class RolloutTimelines {
     private final int totalSlots;
     private final List<SlotView> startedSlots;
     private final List<SlotView> upcomingSlots;
-    private final long minHealthyMillis;
+    private final SlotTimeline.Rules timing;
     /** The estimated time for which a slot occupies its lane. */
     private final OptionalLong slotDurationMillis;
     private final PriorityQueue<Lane> lanes =
@@ -61,7 +61,8 @@ public final class RolloutTimelines {
         this.policy = rollout.getPolicy();
         this.nowMillis = nowMillis;
         this.cells = new TaskCells(state, nowMillis);
-        List<SlotView> slots = SlotView.allOf(state, service, rollout, nowMillis);
+        this.timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
+        List<SlotView> slots = SlotView.allOf(state, service, rollout, timing, nowMillis);
         this.totalSlots = slots.size();
         this.startedSlots = slots.stream()
                 .filter(slot -> startedMillis(slot) > 0)
@@ -74,7 +75,7 @@ public final class RolloutTimelines {
                 .filter(SlotView::isPending)
                 .sorted(Comparator.comparingInt(slot -> ranks.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
                 .toList();
-        this.minHealthyMillis = MinHealthy.expectedMillis(state, rollout);
+        long minHealthyMillis = timing.expectedMinHealthyMillis();
         this.slotDurationMillis = RolloutViews.startMillis(state, rollout, minHealthyMillis).stream()
                 .map(start -> start + minHealthyMillis)
                 .findFirst();
@@ -126,20 +127,26 @@ public final class RolloutTimelines {
 
     private CourseSlot.Builder layOutStarted(SlotView view) {
         long startMillis = startedMillis(view);
+        SlotTimeline timeline = view.timeline();
         if (!view.isInProgress()) {
             Phase phase = view.isDone() || view.retainsOldTask() ? Phase.GOOD : Phase.FAILED;
             long settled = view.progress().orElseThrow().getSettledClockMillis();
-            return assignLane(toCourseSlot(view, phase), startMillis, settled,
-                    view.laneFreeAt().orElseThrow() - settled);
+            return assignLane(toCourseSlot(view, phase), startMillis, settled, timeline.laneFreeAt() - settled);
         }
         CourseSlot.Builder slot = toCourseSlot(view, Phase.IN_WORK);
         Optional<Task> running = view.newTask().filter(TaskStates::isRunning);
-        running.ifPresent(task -> slot.setRunningClockMillis(task.getStatus().getRunningClockMillis())
-                .setGoodClockMillis(view.settlesAt(task)));
-        long healthyAt = running.map(view::healthyAt)
-                .orElseGet(() -> view.isStuck() ? NEVER : Math.max(nowMillis, estimateEnd(startMillis)));
-        long end = Math.max(nowMillis, running.map(view::settlesAt).orElse(healthyAt));
-        long heldAfterHealthy = Math.max(delayMillis(), view.firstBatchWaitMillis() - minHealthyMillis);
+        long healthyAt;
+        long end;
+        if (running.isPresent()) {
+            slot.setRunningClockMillis(running.get().getStatus().getRunningClockMillis())
+                    .setGoodClockMillis(timeline.takesOverAt());
+            healthyAt = timeline.healthyAt();
+            end = Math.max(nowMillis, timeline.takesOverAt());
+        } else {
+            healthyAt = view.isStuck() ? NEVER : Math.max(nowMillis, estimateEnd(startMillis));
+            end = healthyAt;
+        }
+        long heldAfterHealthy = Math.max(delayMillis(), timeline.expectedHoldMillis());
         return assignLane(slot, startMillis, end, Math.max(0, heldAfterHealthy - (end - healthyAt)));
     }
 
@@ -213,7 +220,7 @@ public final class RolloutTimelines {
         long wait = StateTime.millis(policy.getCanaryWait());
         long firstEnd = gate.getUntilClockMillis() > 0
                 ? Math.max(nowMillis, gate.getUntilClockMillis())
-                : lastEndMillis + Math.max(wait, MinHealthy.monitorMillis(policy));
+                : lastEndMillis + Math.max(wait, timing.monitorMillis());
         // Several share stages may need the same slots.
         long stages = Stage.upcoming(rollout, policy, totalSlots).stream()
                 .filter(stage -> stage.percent() > 0 && stage.slots() == gate.getAfterSlots())

@@ -5,7 +5,8 @@ import dev.mure.manager.planning.forecast.RecentStarts;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.DisruptionBudget;
-import dev.mure.manager.planning.rollout.MinHealthy;
+import dev.mure.manager.planning.rollout.SlotPhase;
+import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.Slot;
@@ -54,8 +55,9 @@ public final class RolloutViews {
     }
 
     public RolloutView of(Service service, Rollout rollout) {
-        List<SlotView> slots = SlotView.allOf(state, service, rollout, nowMillis);
-        List<WaitEntry> waiting = waitingFor(service, rollout, slots);
+        SlotTimeline.Rules timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
+        List<SlotView> slots = SlotView.allOf(state, service, rollout, timing, nowMillis);
+        List<WaitEntry> waiting = waitingFor(service, rollout, timing, slots);
         RolloutView.Builder view = RolloutView.newBuilder()
                 .setRollout(rollout)
                 .setServiceName(service.getName())
@@ -70,8 +72,7 @@ public final class RolloutViews {
                 .addAllWaitingFor(truncate(waiting.stream().map(WaitEntry::line).toList()))
                 .addAllWaits(waiting.stream().limit(MAX_LINES).map(WaitEntry::data).toList());
         RolloutStates.pausedAt(rollout).ifPresent(view::setPausedAt);
-        estimateMillis(rollout, slots)
-                .ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
+        estimateMillis(rollout, timing, slots).ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
         return view.build();
     }
 
@@ -92,7 +93,8 @@ public final class RolloutViews {
         }
     }
 
-    private List<WaitEntry> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
+    private List<WaitEntry> waitingFor(Service service, Rollout rollout, SlotTimeline.Rules timing,
+            List<SlotView> slots) {
         List<WaitEntry> entries = new ArrayList<>();
         if (RolloutStates.isPaused(rollout)) {
             entries.add(new WaitEntry(
@@ -106,7 +108,7 @@ public final class RolloutViews {
                     .build())));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)),
+            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, timing, slots)),
                     monitoring(service, rollout, slots),
                     progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
         }
@@ -133,12 +135,13 @@ public final class RolloutViews {
      * Returns the condition that blocks the next slot from starting; empty if no slot is left to start or all lanes are
      * simply busy.
      */
-    private Optional<WaitCondition> nextSlotBlocker(Service service, Rollout rollout, List<SlotView> slots) {
+    private Optional<WaitCondition> nextSlotBlocker(Service service, Rollout rollout, SlotTimeline.Rules timing,
+            List<SlotView> slots) {
         if (slots.stream().noneMatch(SlotView::isPending)) {
             return Optional.empty();
         }
         long inProgress = slots.stream().filter(SlotView::isInProgress).count();
-        long probationEnd = slots.getFirst().probation().holdsLanesUntil();
+        long probationEnd = timing.queueHeldUntil();
         if (probationEnd > nowMillis && inProgress < lanes(rollout, slots.size())) {
             return Optional.of(WaitCondition.until(Gate.DELAY, WaitText.PROBATION, probationEnd, nowMillis)
                     .withSuffix(" until the next slot"));
@@ -159,12 +162,12 @@ public final class RolloutViews {
 
     /** Returns the condition that still holds the lane of a settled slot. */
     private Optional<WaitCondition> laneWait(SlotView slot) {
-        long freeAt = slot.laneFreeAt().orElse(0L);
-        if (freeAt <= nowMillis) {
+        SlotPhase phase = slot.timeline().phase();
+        if (phase != SlotPhase.DELAY && phase != SlotPhase.HOLDING_LANE) {
             return Optional.empty();
         }
-        String reason = freeAt > slot.delayEndsAt().orElseThrow() ? WaitText.FIRST_BATCH : "delay";
-        return Optional.of(WaitCondition.until(Gate.DELAY, reason, freeAt, nowMillis));
+        String reason = phase == SlotPhase.DELAY ? "delay" : WaitText.FIRST_BATCH;
+        return Optional.of(WaitCondition.until(Gate.DELAY, reason, slot.timeline().phaseEndsAt(), nowMillis));
     }
 
     private Optional<WaitCondition> monitoring(Service service, Rollout rollout, List<SlotView> slots) {
@@ -195,7 +198,7 @@ public final class RolloutViews {
      * Estimates the remaining time: batches of the remaining slots, each with its start time, min-healthy time and
      * delay, the first batch's wait, and the final monitoring period.
      */
-    private OptionalLong estimateMillis(Rollout rollout, List<SlotView> slots) {
+    private OptionalLong estimateMillis(Rollout rollout, SlotTimeline.Rules timing, List<SlotView> slots) {
         if (!RolloutStates.isInProgress(rollout) || needsApproval(rollout, slots.size())
                 || slots.stream().anyMatch(SlotView::isStuck)) {
             return OptionalLong.empty();
@@ -206,7 +209,7 @@ public final class RolloutViews {
                     slots.stream().anyMatch(SlotView::retainsOldTask) ? millisOfWaits(rollout, slots) : 0)));
         }
         UpdateConfig policy = rollout.getPolicy();
-        long minHealthy = MinHealthy.expectedMillis(state, rollout);
+        long minHealthy = timing.expectedMinHealthyMillis();
         OptionalLong start = startMillis(state, rollout, minHealthy);
         if (start.isEmpty()) {
             return OptionalLong.empty();
@@ -215,10 +218,10 @@ public final class RolloutViews {
         long lanes = Math.min(remaining, lanes(rollout, slots.size()));
         long batches = (remaining + lanes - 1) / lanes;
         long firstBatchWait = slots.stream().filter(slot -> slot.isInProgress() && (batches > 1 || slot.isStartFirst()))
-                .mapToLong(SlotView::firstBatchWaitMillis).max().orElse(0);
+                .mapToLong(slot -> slot.timeline().expectedHoldMillis()).max().orElse(0);
         // The first batch proves itself during its other waits.
-        long waits = Math.max(millisOfWaits(rollout, slots), firstBatchWait - minHealthy - (batches > 1 ? delay : 0));
-        waits = Math.max(waits, slots.getFirst().probation().holdsLanesUntil() - nowMillis - minHealthy);
+        long waits = Math.max(millisOfWaits(rollout, slots), firstBatchWait - (batches > 1 ? delay : 0));
+        waits = Math.max(waits, timing.queueHeldUntil() - nowMillis - minHealthy);
         // The monitoring period is at least as long as the last delay, so that delay is not added.
         return OptionalLong.of(waits + batches * (start.getAsLong() + minHealthy)
                 + (batches - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
@@ -244,8 +247,7 @@ public final class RolloutViews {
                             : 0;
         }
         long delayLeft = slots.stream()
-                .flatMap(slot -> slot.laneFreeAt().stream())
-                .mapToLong(at -> at - nowMillis)
+                .mapToLong(slot -> slot.timeline().laneFreeAt() - nowMillis)
                 .filter(left -> left > 0)
                 .min()
                 .orElse(0);

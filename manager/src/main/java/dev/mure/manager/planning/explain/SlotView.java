@@ -1,13 +1,10 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.rollout.FirstBatch;
-import dev.mure.manager.planning.rollout.MinHealthy;
-import dev.mure.manager.planning.rollout.Probation;
+import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -24,27 +21,24 @@ import java.util.Optional;
  *
  * @param newTask the newest task that is desired, matches the current spec and has not terminated
  */
-record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> newTask, boolean dirty,
-        Optional<SlotProgress> progress, UpdateConfig policy, FirstBatch firstBatch, Probation probation,
-        long nowMillis) {
+record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotProgress> progress,
+        SlotTimeline timeline, long nowMillis) {
 
     /** Returns the views of all slots of a service, sorted by number. */
-    static List<SlotView> allOf(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+    static List<SlotView> allOf(ClusterState state, Service service, Rollout rollout, SlotTimeline.Rules timing,
+            long nowMillis) {
         CurrentSpec target = new CurrentSpec(state, service);
-        FirstBatch firstBatch = new FirstBatch(rollout);
-        Probation probation = new Probation(state, service, rollout);
         Map<Integer, SlotProgress> progress = new HashMap<>();
         rollout.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot));
         return Slot.existingOf(state, service.getId())
                 .stream()
-                .map(slot -> of(state, service, target, slot, Optional.ofNullable(progress.get(slot.number())),
-                        rollout.getPolicy(), firstBatch, probation, nowMillis))
+                .map(slot -> of(state, target, slot, Optional.ofNullable(progress.get(slot.number())), timing,
+                        nowMillis))
                 .toList();
     }
 
-    private static SlotView of(ClusterState state, Service service, CurrentSpec target, Slot slot,
-            Optional<SlotProgress> progress, UpdateConfig policy, FirstBatch firstBatch, Probation probation,
-            long nowMillis) {
+    private static SlotView of(ClusterState state, CurrentSpec target, Slot slot, Optional<SlotProgress> progress,
+            SlotTimeline.Rules timing, long nowMillis) {
         List<Task> desired = slot.desiredTasks();
         Optional<Task> newTask = desired.stream()
                 .filter(task -> target.isUpToDate(task) && EffectiveTaskState.holdsSlot(state, task))
@@ -52,7 +46,8 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         boolean dirty = desired.isEmpty()
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : desired.stream().anyMatch(task -> !target.isUpToDate(task));
-        return new SlotView(state, service, slot, newTask, dirty, progress, policy, firstBatch, probation, nowMillis);
+        SlotTimeline timeline = timing.timelineOf(progress.orElse(SlotProgress.getDefaultInstance()), newTask);
+        return new SlotView(slot, newTask, dirty, progress, timeline, nowMillis);
     }
 
     /**
@@ -65,24 +60,7 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
 
     private boolean isHealthy(Task task) {
         boolean recordedHealthy = progress.filter(SlotView::hasStarted).map(SlotProgress::getGood).orElse(true);
-        return TaskStates.isRunning(task) && (recordedHealthy || healthyAt(task) <= nowMillis);
-    }
-
-    /** Returns the state time at which the new task counts as healthy, provided that it keeps running. */
-    long healthyAt(Task task) {
-        long started = progress.map(SlotProgress::getStartedClockMillis).orElse(0L);
-        return Math.max(started, task.getStatus().getRunningClockMillis()) + MinHealthy.millis(state, policy, task);
-    }
-
-    /** Returns the state time at which the slot settles, provided that its new task keeps running. */
-    long settlesAt(Task task) {
-        return Math.max(Math.max(healthyAt(task), probation.keepsOldTaskUntil(task)),
-                progress.map(entry -> firstBatch.keepsOldTaskUntil(state, entry, task)).orElse(0L));
-    }
-
-    /** Returns how long the new task must run because it is in the first batch; 0 if it need not. */
-    long firstBatchWaitMillis() {
-        return progress.map(firstBatch::waitMillis).orElse(0L);
+        return TaskStates.isRunning(task) && (recordedHealthy || timeline.healthyAt() <= nowMillis);
     }
 
     /** True if the new task is healthy, and the old task keeps serving for a share stage. */
@@ -110,17 +88,6 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
     /** True if the slot must be replaced and its replacement has not started. */
     boolean isPending() {
         return dirty && progress.filter(SlotView::hasStarted).isEmpty();
-    }
-
-    /** Returns the state time at which the lane of a settled slot becomes free for a running slot. */
-    Optional<Long> laneFreeAt() {
-        return delayEndsAt().map(at -> Math.max(at, firstBatch.holdsLaneUntil(progress.orElseThrow(), newTask)));
-    }
-
-    /** Returns the state time at which the delay after a settled slot ends. */
-    Optional<Long> delayEndsAt() {
-        return progress.filter(entry -> hasStarted(entry) && entry.getSettledClockMillis() > 0)
-                .map(entry -> entry.getSettledClockMillis() + StateTime.millis(policy.getDelay()));
     }
 
     private static boolean hasStarted(SlotProgress entry) {

@@ -57,41 +57,40 @@ final class WaitText {
 
     private WaitCondition inProgress(SlotView slot, Task task) {
         String onNode = " on " + nodeName(task.getNodeId());
-        TaskState observed = task.getStatus().getState();
         String reason = task.getStatus().getError().isEmpty() ? "" : ": " + task.getStatus().getError();
-        if (EffectiveTaskState.isUnassigned(task)) {
-            return new WaitCondition(Gate.NODE, "waits for a node" + reason);
+        return switch (slot.timeline().phase()) {
+            case SCHEDULING -> new WaitCondition(Gate.NODE, "waits for a node" + reason);
+            case PREPARING -> new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
+            case PREPARED -> prepared(slot, task, onNode);
+            case STARTING -> starting(task, onNode);
+            case MIN_HEALTHY -> running(slot, onNode, "min-healthy");
+            case FIRST_BATCH -> running(slot, onNode, FIRST_BATCH);
+            case PROBATION -> running(slot, onNode, PROBATION);
+            case HEALTHY -> new WaitCondition(Gate.MIN_HEALTHY, "runs" + onNode);
+            case QUEUED, DELAY, HOLDING_LANE, SETTLED -> throw new IllegalStateException("the slot is not in progress");
+        };
+    }
+
+    private WaitCondition prepared(SlotView slot, Task task, String onNode) {
+        return crashLoop(slot).or(() -> shutdownDelay(slot.slot()))
+                .or(() -> taskProblems.dataWaitReason(task)
+                        .or(() -> oldTaskWait(slot.slot(), task))
+                        .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other)))
+                .orElseGet(() -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start"));
+    }
+
+    private WaitCondition starting(Task task, String onNode) {
+        if (taskProblems.hasHealthCheck(task)) {
+            return new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + onNode);
         }
-        if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
-            return new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
-        }
-        if (observed == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).or(() -> shutdownDelay(slot.slot()))
-                    .orElseGet(() -> taskProblems.dataWaitReason(task)
-                            .or(() -> oldTaskWait(slot.slot(), task))
-                            .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other))
-                            .orElseGet(
-                                    () -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start")));
-        }
-        if (!TaskStates.isRunning(task)) {
-            List<Integer> closedPorts = task.getStatus().getContainer().getClosedPortsList();
-            if (!closedPorts.isEmpty() && !taskProblems.hasHealthCheck(task)) {
-                return new WaitCondition(Gate.START,
-                        "is starting" + onNode + ", and does not listen on port " + closedPorts.getFirst() + " yet");
-            }
-            return taskProblems.hasHealthCheck(task)
-                    ? new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + onNode)
-                    : new WaitCondition(Gate.START, "is starting" + onNode);
-        }
-        if (slot.settlesAt(task) > Math.max(nowMillis, slot.healthyAt(task))) {
-            String wait = slot.probation().keepsOldTaskUntil(task) > 0 ? PROBATION : FIRST_BATCH;
-            return WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", " + wait, slot.settlesAt(task),
-                    nowMillis);
-        }
-        return slot.healthyAt(task) > nowMillis
-                ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", min-healthy", slot.healthyAt(task),
-                        nowMillis)
-                : new WaitCondition(Gate.MIN_HEALTHY, "runs" + onNode);
+        List<Integer> closedPorts = task.getStatus().getContainer().getClosedPortsList();
+        return new WaitCondition(Gate.START, "is starting" + onNode
+                + (closedPorts.isEmpty() ? "" : ", and does not listen on port " + closedPorts.getFirst() + " yet"));
+    }
+
+    private WaitCondition running(SlotView slot, String onNode, String wait) {
+        return WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", " + wait, slot.timeline().phaseEndsAt(),
+                nowMillis);
     }
 
     private Optional<WaitCondition> shutdownDelay(Slot slot) {

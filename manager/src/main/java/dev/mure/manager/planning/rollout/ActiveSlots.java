@@ -54,12 +54,10 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
         });
 
         BitSet examined = new BitSet();
-        long delayMillis = policy.delayMillis();
-        FirstBatch firstBatch = new FirstBatch(rollout);
+        SlotTimeline.Rules timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
         for (SlotProgress progress : rollout.getSlotsList()) {
             int slot = progress.getSlot();
-            long settledBy = nowMillis - Math.max(delayMillis, firstBatch.waitMillis(progress));
-            if (finished.get(slot) ? !hasFreedItsLane(progress, settledBy) : queued.get(slot)) {
+            if (finished.get(slot) ? !hasFreedItsLane(timing, progress) : queued.get(slot)) {
                 examined.set(slot);
             }
         }
@@ -74,9 +72,9 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
         return new ActiveSlots(slots, finished, queued.cardinality());
     }
 
-    private static boolean hasFreedItsLane(SlotProgress progress, long settledBy) {
-        return progress.getStartedClockMillis() > 0 && progress.getSettledClockMillis() > 0
-                && progress.getSettledClockMillis() <= settledBy && !progress.getOnProbation();
+    /** Saves the lookup of the slot's task, which could only free the lane earlier. */
+    private static boolean hasFreedItsLane(SlotTimeline.Rules timing, SlotProgress progress) {
+        return timing.timelineOf(progress, Optional.empty()).phase() == SlotPhase.SETTLED && !progress.getOnProbation();
     }
 
     /**

@@ -15,7 +15,7 @@ import java.util.Optional;
  * The slots that an update starts before its release has proved itself. Their new tasks must run for a short time before
  * further running tasks are replaced, so that a release that crashes early costs one batch at most.
  */
-public final class FirstBatch {
+final class FirstBatch {
 
     private static final long MAX_WAIT_MILLIS = 5_000;
 
@@ -23,7 +23,7 @@ public final class FirstBatch {
     /** The state time at which some slot has been healthy for the whole wait. */
     private final long provenAtMillis;
 
-    public FirstBatch(Rollout rollout) {
+    FirstBatch(Rollout rollout) {
         boolean waits = RolloutStates.isUnfinishedUpdate(rollout)
                 && StateTime.millis(rollout.getPolicy().getMinHealthy()) == 0;
         waitMillis = waits ? Math.min(MinHealthy.monitorMillis(rollout.getPolicy()), MAX_WAIT_MILLIS) : 0;
@@ -32,13 +32,13 @@ public final class FirstBatch {
     }
 
     /** Returns how long the slot's new task must run; 0 if the slot is not in the first batch, or nothing waits. */
-    public long waitMillis(SlotProgressOrBuilder slot) {
+    long waitMillis(SlotProgressOrBuilder slot) {
         long started = slot.getStartedClockMillis();
         return started > 0 && started < provenAtMillis ? waitMillis : 0;
     }
 
     /** Returns the state time until which a healthy slot's lane is closed to running slots; 0 if it is not closed. */
-    public long holdsLaneUntil(SlotProgressOrBuilder slot, Optional<Task> newTask) {
+    long holdsLaneUntil(SlotProgressOrBuilder slot, Optional<Task> newTask) {
         if (!slot.getGood() || waitMillis(slot) == 0) {
             return 0;
         }
@@ -49,7 +49,7 @@ public final class FirstBatch {
     }
 
     /** Returns the state time until which an old task stays alongside the running new task; 0 if none has to. */
-    public long keepsOldTaskUntil(ClusterState state, SlotProgressOrBuilder slot, Task newTask) {
+    long keepsOldTaskUntil(ClusterState state, SlotProgressOrBuilder slot, Task newTask) {
         if (waitMillis(slot) == 0 || !canKeepOldTask(state, newTask)) {
             return 0;
         }

@@ -11,7 +11,7 @@ final class Lanes {
 
     private final ClusterState state;
     private final UpdatePolicy policy;
-    private final FirstBatch firstBatch;
+    private final SlotTimeline.Rules timing;
     private final List<SlotTransition> transitions;
     private final RolloutDraft progress;
     private final long nowMillis;
@@ -22,12 +22,11 @@ final class Lanes {
      *
      * @param wakeAt receives the times at which the choice may change
      */
-    Lanes(ClusterState state, UpdatePolicy policy, FirstBatch firstBatch, List<SlotTransition> transitions,
-            RolloutDraft progress,
-            long nowMillis, LongConsumer wakeAt) {
+    Lanes(ClusterState state, UpdatePolicy policy, SlotTimeline.Rules timing, List<SlotTransition> transitions,
+            RolloutDraft progress, long nowMillis, LongConsumer wakeAt) {
         this.state = state;
         this.policy = policy;
-        this.firstBatch = firstBatch;
+        this.timing = timing;
         this.transitions = transitions;
         this.progress = progress;
         this.nowMillis = nowMillis;
@@ -39,8 +38,7 @@ final class Lanes {
         int occupied = 0;
         long nextFreeAt = Long.MAX_VALUE;
         for (SlotTransition transition : transitions) {
-            long freeAt =
-                    progress.find(transition.number()).map(slot -> RolloutDraft.laneFreeAt(slot, policy)).orElse(0L);
+            long freeAt = timelineOf(transition).delayEndsAt();
             if (nowMillis < freeAt) {
                 occupied++;
                 nextFreeAt = Math.min(nextFreeAt, freeAt);
@@ -68,15 +66,18 @@ final class Lanes {
     private int lanesHeldByFirstBatch() {
         int held = 0;
         for (SlotTransition transition : transitions) {
-            long heldUntil = progress.find(transition.number())
-                    .filter(slot -> RolloutDraft.laneFreeAt(slot, policy) <= nowMillis)
-                    .map(slot -> firstBatch.holdsLaneUntil(slot, transition.successor())).orElse(0L);
-            if (nowMillis < heldUntil) {
+            SlotTimeline timeline = timelineOf(transition);
+            if (timeline.delayEndsAt() <= nowMillis && timeline.phase() == SlotPhase.HOLDING_LANE) {
                 held++;
-                wakeAt.accept(heldUntil);
+                wakeAt.accept(timeline.phaseEndsAt());
             }
         }
         return held;
+    }
+
+    private SlotTimeline timelineOf(SlotTransition transition) {
+        return timing.timelineOf(progress.find(transition.number()).orElseGet(SlotProgress::newBuilder),
+                transition.successor());
     }
 
     /** Returns the slots whose tasks are prepared before they get a lane, so that they can begin with the swap. */

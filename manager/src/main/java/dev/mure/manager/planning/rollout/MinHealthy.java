@@ -10,7 +10,7 @@ import dev.mure.v1.UpdateConfig;
 import java.util.Optional;
 
 /** Computes how long a new task must run before it counts as healthy and the old task may be stopped in its favor. */
-public final class MinHealthy {
+final class MinHealthy {
 
     private static final long DEFAULT_MONITOR_MILLIS = 5_000;
 
@@ -21,7 +21,7 @@ public final class MinHealthy {
      * alongside an old task gets the monitor time instead, so that a new task that exits right after starting does not
      * displace a working one.
      */
-    public static long millis(ClusterState state, UpdateConfig policy, Task task) {
+    static long millis(ClusterState state, UpdateConfig policy, Task task) {
         long configured = StateTime.millis(policy.getMinHealthy());
         return configured == 0 && !hasHealthCheck(state, task) && taskAlongside(state, task).isPresent()
                 ? monitorMillis(policy)
@@ -29,7 +29,7 @@ public final class MinHealthy {
     }
 
     /** Returns the upper bound of {@link #millis} for tasks under this policy. Deadlines must allow for this time. */
-    public static long maxMillis(UpdateConfig policy) {
+    static long maxMillis(UpdateConfig policy) {
         long configured = StateTime.millis(policy.getMinHealthy());
         return configured > 0 ? configured : switch (policy.getOrder()) {
             case START_FIRST, AUTO -> monitorMillis(policy);
@@ -38,19 +38,19 @@ public final class MinHealthy {
     }
 
     /** Returns the value of {@link #millis} that estimates assume for the slots of a rollout. */
-    public static long expectedMillis(ClusterState state, Rollout rollout) {
+    static long expectedMillis(ClusterState state, Rollout rollout) {
         boolean hasHealthCheck = state.revision(rollout.getServiceId(), rollout.getToRevision())
                 .filter(HealthChecks::isDefined).isPresent();
         return hasHealthCheck ? StateTime.millis(rollout.getPolicy().getMinHealthy()) : maxMillis(rollout.getPolicy());
     }
 
-    public static long monitorMillis(UpdateConfig policy) {
+    static long monitorMillis(UpdateConfig policy) {
         long millis = StateTime.millis(policy.getMonitor());
         return millis > 0 ? millis : DEFAULT_MONITOR_MILLIS;
     }
 
     /** Returns another task that serves in the same slot. */
-    public static Optional<Task> taskAlongside(ClusterState state, Task task) {
+    static Optional<Task> taskAlongside(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
                 .filter(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.mayBeRunning(state, other)

@@ -18,7 +18,7 @@ import java.util.List;
  * on probation until their new tasks have run for the monitor time. Meanwhile they count towards the failure ratio,
  * but only to hold the update, not to trigger the failure action.
  */
-public final class Probation {
+final class Probation {
 
     private final ClusterState state;
     private final long monitorMillis;
@@ -26,7 +26,7 @@ public final class Probation {
     private final List<SlotTransition> slots;
     private final boolean ratioExceeded;
 
-    public Probation(ClusterState state, Service service, Rollout rollout) {
+    Probation(ClusterState state, Service service, Rollout rollout) {
         List<Slot> marked = new ArrayList<>();
         int failed = 0;
         for (SlotProgress progress : rollout.getSlotsList()) {
@@ -66,7 +66,7 @@ public final class Probation {
     }
 
     /** Returns the state time until which the running tasks on probation hold the lanes at most; 0 if none does. */
-    public long holdsLanesUntil() {
+    long holdsLanesUntil() {
         return ratioExceeded
                 ? slots.stream().flatMap(slot -> slot.successor().stream()).filter(TaskStates::isRunning)
                         .mapToLong(this::endsAt).max().orElse(0)
@@ -74,7 +74,7 @@ public final class Probation {
     }
 
     /** Returns the state time until which an old task stays alongside the running new task; 0 if none has to. */
-    public long keepsOldTaskUntil(Task newTask) {
+    long keepsOldTaskUntil(Task newTask) {
         return ratioExceeded && FirstBatch.canKeepOldTask(state, newTask) ? endsAt(newTask) : 0;
     }
 }

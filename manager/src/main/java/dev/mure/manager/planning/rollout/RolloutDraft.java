@@ -156,11 +156,16 @@ final class RolloutDraft {
      * connections. A no-op while the rollout is paused, because no deadline runs then.
      */
     void recordProgress(long atMillis, UpdatePolicy policy) {
+        recordWaitUntil(atMillis + policy.delayMillis(), policy);
+    }
+
+    /** Restarts the progress deadline at the end of an intended wait. */
+    void recordWaitUntil(long endMillis, UpdatePolicy policy) {
         if (rollout.getProgressDeadlineClockMillis() == 0) {
             return;
         }
-        rollout.setProgressDeadlineClockMillis(Math.max(rollout.getProgressDeadlineClockMillis(),
-                policy.progressDeadline(atMillis + policy.delayMillis())));
+        rollout.setProgressDeadlineClockMillis(
+                Math.max(rollout.getProgressDeadlineClockMillis(), policy.progressDeadline(endMillis)));
     }
 
     /** Extends the progress deadline by the time since {@code sinceMillis}, but no further than progress would. */
@@ -181,17 +186,6 @@ final class RolloutDraft {
 
     private Stream<SlotProgressOrBuilder> entries() {
         return Stream.concat(finished.stream(), slots.values().stream());
-    }
-
-    /**
-     * Returns the time at which the slot's lane becomes free: the policy's delay after the slot settled. Returns 0 for
-     * a slot without a lane.
-     */
-    static long laneFreeAt(SlotProgress.Builder slot, UpdatePolicy policy) {
-        if (slot.getStartedClockMillis() == 0) {
-            return 0;
-        }
-        return slot.getSettledClockMillis() == 0 ? Long.MAX_VALUE : slot.getSettledClockMillis() + policy.delayMillis();
     }
 
     Rollout build() {

@@ -29,7 +29,7 @@ final class RolloutRound {
     private final List<SlotTransition> transitions;
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
-    private final FirstBatch firstBatch;
+    private final SlotTimeline.Rules timing;
     private final SlotSwaps swaps;
     private final Plan.Builder plan;
     private final long nowMillis;
@@ -43,8 +43,8 @@ final class RolloutRound {
         this.transitions = transitions;
         this.policy = UpdatePolicy.of(service, rollout.getPolicy(), active.total());
         this.progress = new RolloutDraft(rollout, active.finished());
-        this.firstBatch = new FirstBatch(rollout);
-        this.probation = new Probation(state, service, rollout);
+        this.timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
+        this.probation = timing.probation();
         this.swaps = new SlotSwaps(state, service, policy, progress, ids, nowMillis, plan);
         this.plan = plan;
         this.nowMillis = nowMillis;
@@ -63,8 +63,7 @@ final class RolloutRound {
     private Rollout run() {
         trackSlots();
         Optional<Task> failedTask =
-                new SlotOutcomes(state, service, policy, firstBatch, probation, nowMillis).record(transitions, progress,
-                        plan);
+                new SlotOutcomes(state, service, policy, timing, nowMillis).record(transitions, progress, plan);
         if (failedTask.isPresent()) {
             probation = new Probation(state, service, progress.build());
         }
@@ -194,7 +193,7 @@ final class RolloutRound {
     }
 
     private void startNextSlots(ShareStages shares) {
-        Lanes lanes = new Lanes(state, policy, firstBatch, transitions, progress, nowMillis, this::wakeAt);
+        Lanes lanes = new Lanes(state, policy, timing, transitions, progress, nowMillis, this::wakeAt);
         if (!shares.awaitsOldTask()) {
             for (SlotTransition transition : lanes.slotsToStart(probation)) {
                 swaps.start(transition);

@@ -21,18 +21,15 @@ final class SlotOutcomes {
     private final ClusterState state;
     private final Service service;
     private final UpdatePolicy policy;
-    private final FirstBatch firstBatch;
-    private final Probation probation;
+    private final SlotTimeline.Rules timing;
     private final FailureRule failureRule;
     private final long nowMillis;
 
-    SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, FirstBatch firstBatch, Probation probation,
-            long nowMillis) {
+    SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, SlotTimeline.Rules timing, long nowMillis) {
         this.state = state;
         this.service = service;
         this.policy = policy;
-        this.firstBatch = firstBatch;
-        this.probation = probation;
+        this.timing = timing;
         this.failureRule = new FailureRule(state);
         this.nowMillis = nowMillis;
     }
@@ -88,13 +85,12 @@ final class SlotOutcomes {
 
     private void endProbationIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
             Plan.Builder plan) {
-        Optional<Long> endsAt = transition.successor().filter(TaskStates::isRunning).map(probation::endsAt);
-        if (transition.hasSucceeded() || endsAt.filter(at -> at <= nowMillis).isPresent()) {
+        long endsAt = timing.timelineOf(slot, transition.successor()).probationEndsAt();
+        if (transition.hasSucceeded() || endsAt <= nowMillis) {
             slot.clearOnProbation();
-        } else if (endsAt.isPresent()) {
-            plan.wakeAt(TimerKey.service(service.getId()), endsAt.get());
-            // The progress deadline excludes this wait.
-            progress.recordProgress(endsAt.get() - policy.delayMillis(), policy);
+        } else if (endsAt != SlotTimeline.UNKNOWN) {
+            plan.wakeAt(TimerKey.service(service.getId()), endsAt);
+            progress.recordWaitUntil(endsAt, policy);
         }
     }
 
@@ -165,27 +161,17 @@ final class SlotOutcomes {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
     }
 
-    /**
-     * Settles the slot once its task has been running and healthy for the policy's min-healthy time. A slot of the first
-     * batch that keeps its old task settles later, but is backdated, so that the delay runs during that wait.
-     */
     private void settleWhenHealthy(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
-        long healthyAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
-                + MinHealthy.millis(state, policy.config(), task);
-        long keptUntil = probation.keepsOldTaskUntil(task);
-        long takesOverAt = Math.max(healthyAt, Math.max(keptUntil, firstBatch.keepsOldTaskUntil(state, slot, task)));
-        if (nowMillis < takesOverAt) {
-            // The start deadline does not allow for a probation.
-            slot.setDeadlineClockMillis(Math.max(slot.getDeadlineClockMillis(), keptUntil));
-            plan.wakeAt(TimerKey.service(service.getId()), takesOverAt);
+        SlotTimeline timeline = timing.timelineOf(slot, Optional.of(task));
+        if (timeline.phase() != SlotPhase.HEALTHY) {
+            slot.setDeadlineClockMillis(timeline.startDeadline());
+            plan.wakeAt(TimerKey.service(service.getId()), timeline.phaseEndsAt());
             return;
         }
-        progress.settle(slot, healthyAt, policy);
+        progress.monitorUntil(timeline.takesOverAt() + policy.monitorMillis());
+        progress.settle(slot, timeline.healthyAt(), policy);
         slot.setGood(true);
-        progress.monitorUntil(takesOverAt + policy.monitorMillis());
-        // The progress deadline excludes the first batch's wait, as it does the delay.
-        long heldUntil = firstBatch.holdsLaneUntil(slot, Optional.of(task));
-        progress.recordProgress(Math.max(healthyAt, heldUntil - policy.delayMillis()), policy);
+        progress.recordWaitUntil(timing.timelineOf(slot, Optional.of(task)).laneFreeAt(), policy);
     }
 
     /** A slot that only waits for the disruption budget to stop its old task cannot become overdue. */

@@ -1,0 +1,29 @@
+package dev.mure.manager.planning.rollout;
+
+/** The phases of a slot in a rollout, in order. They are derived by {@link SlotTimeline}, and never stored. */
+public enum SlotPhase {
+    /** Has no lane. Its new task may be prepared ahead. */
+    QUEUED,
+    /** Waits for its new task to be created and assigned to a node. */
+    SCHEDULING,
+    /** Waits for the image and the container. */
+    PREPARING,
+    /** Waits until the new task may start: for the disruption budget, the old task, its data or a restart delay. */
+    PREPARED,
+    /** Waits for the new task to start, and to pass its health check. */
+    STARTING,
+    /** Waits until the new task has run for the min-healthy time. */
+    MIN_HEALTHY,
+    /** Keeps its old task beyond the min-healthy time, because it is in the first batch. */
+    FIRST_BATCH,
+    /** Keeps its old task beyond the min-healthy time, because the update was resumed after a failure. */
+    PROBATION,
+    /** Waits for nothing: the planner's next step settles it. */
+    HEALTHY,
+    /** Has settled, and keeps its lane for the update delay. */
+    DELAY,
+    /** Has settled, and keeps its lane beyond the update delay, because it is in the first batch. */
+    HOLDING_LANE,
+    /** Has settled, as healthy or as failed, and has freed its lane. */
+    SETTLED
+}

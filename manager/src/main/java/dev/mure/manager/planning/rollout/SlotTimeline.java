@@ -1,0 +1,182 @@
+package dev.mure.manager.planning.rollout;
+
+import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateTime;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgressOrBuilder;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.Optional;
+
+/**
+ * Derives the phase of a slot in a rollout, and the state times at which its waits end. The planner and the views both
+ * read them here. Times in the future assume that the new task keeps running.
+ */
+public final class SlotTimeline {
+
+    /** The end of a wait that depends on an event. */
+    public static final long UNKNOWN = Long.MAX_VALUE;
+
+    /** The rules that the slots of one rollout share, at one state time. */
+    public static final class Rules {
+
+        private final ClusterState state;
+        private final Rollout rollout;
+        private final FirstBatch firstBatch;
+        private final Probation probation;
+        private final long delayMillis;
+        private final long nowMillis;
+
+        public Rules(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+            this.state = state;
+            this.rollout = rollout;
+            this.firstBatch = new FirstBatch(rollout);
+            this.probation = new Probation(state, service, rollout);
+            this.delayMillis = StateTime.millis(rollout.getPolicy().getDelay());
+            this.nowMillis = nowMillis;
+        }
+
+        /** @param progress the default instance if the rollout has recorded nothing for the slot */
+        public SlotTimeline timelineOf(SlotProgressOrBuilder progress, Optional<Task> newTask) {
+            return new SlotTimeline(this, progress, newTask);
+        }
+
+        /** Returns the min-healthy time that estimates assume for tasks that do not run yet. */
+        public long expectedMinHealthyMillis() {
+            return MinHealthy.expectedMillis(state, rollout);
+        }
+
+        public long monitorMillis() {
+            return MinHealthy.monitorMillis(rollout.getPolicy());
+        }
+
+        /** Returns the time until which slots on probation keep all others queued; 0 if none does. */
+        public long queueHeldUntil() {
+            return probation.holdsLanesUntil();
+        }
+
+        Probation probation() {
+            return probation;
+        }
+    }
+
+    private final Rules rules;
+    private final SlotProgressOrBuilder progress;
+    private final Optional<Task> newTask;
+    private final Optional<Task> running;
+
+    private SlotTimeline(Rules rules, SlotProgressOrBuilder progress, Optional<Task> newTask) {
+        this.rules = rules;
+        this.progress = progress;
+        this.newTask = newTask;
+        this.running = newTask.filter(TaskStates::isRunning);
+    }
+
+    /** Returns the phase. Of several concurrent waits, it names the one that ends last. */
+    public SlotPhase phase() {
+        if (progress.getStartedClockMillis() == 0) {
+            return SlotPhase.QUEUED;
+        }
+        if (progress.getSettledClockMillis() > 0) {
+            return settledPhase();
+        }
+        if (running.isPresent()) {
+            return runningPhase();
+        }
+        if (newTask.isEmpty() || EffectiveTaskState.isUnassigned(newTask.get())) {
+            return SlotPhase.SCHEDULING;
+        }
+        TaskState observed = newTask.get().getStatus().getState();
+        if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
+            return SlotPhase.PREPARING;
+        }
+        return observed == TaskState.TASK_STATE_READY ? SlotPhase.PREPARED : SlotPhase.STARTING;
+    }
+
+    private SlotPhase runningPhase() {
+        long takesOverAt = takesOverAt();
+        if (takesOverAt <= rules.nowMillis) {
+            return SlotPhase.HEALTHY;
+        }
+        if (takesOverAt == healthyAt()) {
+            return SlotPhase.MIN_HEALTHY;
+        }
+        return probationKeepsOldTaskUntil() > 0 ? SlotPhase.PROBATION : SlotPhase.FIRST_BATCH;
+    }
+
+    private SlotPhase settledPhase() {
+        if (laneFreeAt() <= rules.nowMillis) {
+            return SlotPhase.SETTLED;
+        }
+        return laneFreeAt() > delayEndsAt() ? SlotPhase.HOLDING_LANE : SlotPhase.DELAY;
+    }
+
+    /** Returns the time at which the phase ends, or {@link #UNKNOWN}. */
+    public long phaseEndsAt() {
+        return switch (phase()) {
+            case MIN_HEALTHY, FIRST_BATCH, PROBATION, HEALTHY -> takesOverAt();
+            case DELAY, HOLDING_LANE -> laneFreeAt();
+            case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, SETTLED -> UNKNOWN;
+        };
+    }
+
+    /**
+     * Returns the time at which the new task counts as healthy; {@link #UNKNOWN} until it runs. The update delay counts
+     * from here, also if the task takes over later.
+     */
+    public long healthyAt() {
+        if (running.isEmpty()) {
+            return UNKNOWN;
+        }
+        return Math.max(progress.getStartedClockMillis(), running.get().getStatus().getRunningClockMillis())
+                + MinHealthy.millis(rules.state, rules.rollout.getPolicy(), running.get());
+    }
+
+    /** Returns the time at which the slot settles, and no longer needs its old task; {@link #UNKNOWN} until it runs. */
+    public long takesOverAt() {
+        if (running.isEmpty()) {
+            return UNKNOWN;
+        }
+        long keptUntil = Math.max(probationKeepsOldTaskUntil(),
+                rules.firstBatch.keepsOldTaskUntil(rules.state, progress, running.get()));
+        return Math.max(healthyAt(), keptUntil);
+    }
+
+    private long probationKeepsOldTaskUntil() {
+        return running.map(rules.probation::keepsOldTaskUntil).orElse(0L);
+    }
+
+    /** Returns the time at which the new task ends the slot's probation; {@link #UNKNOWN} until it runs. */
+    long probationEndsAt() {
+        return running.map(rules.probation::endsAt).orElse(UNKNOWN);
+    }
+
+    /** Returns the slot's start deadline, extended by a probation, for which the policy does not allow. */
+    long startDeadline() {
+        return Math.max(progress.getDeadlineClockMillis(), probationKeepsOldTaskUntil());
+    }
+
+    /**
+     * Returns the time from which a slot that does not run may take this slot's lane: 0 if it has none, and
+     * {@link #UNKNOWN} until it has settled.
+     */
+    long delayEndsAt() {
+        if (progress.getStartedClockMillis() == 0) {
+            return 0;
+        }
+        return progress.getSettledClockMillis() == 0 ? UNKNOWN : progress.getSettledClockMillis() + rules.delayMillis;
+    }
+
+    /** Like {@link #delayEndsAt}, but for a running slot, which also waits for the first batch. */
+    public long laneFreeAt() {
+        return Math.max(delayEndsAt(), rules.firstBatch.holdsLaneUntil(progress, newTask));
+    }
+
+    /** Estimates how long the first batch's wait lasts after the new task has become healthy; 0 if it does not. */
+    public long expectedHoldMillis() {
+        return Math.max(0, rules.firstBatch.waitMillis(progress) - rules.expectedMinHealthyMillis());
+    }
+}

@@ -359,7 +359,10 @@ final class Mutations {
                                 .setClockMillis(draft.clockMillis())
                                 .setOrder(task.getDesired()));
                     }
+                    // Removing a task that is stopping does not begin its grace period again.
+                    boolean isStopping = TaskStates.isTerminal(task.getDesired().getState());
                     return task.setDesired(DesiredState.newBuilder()
+                            .setClockMillis(isStopping ? task.getDesired().getClockMillis() : draft.clockMillis())
                             .setState(set.getState())
                             .setStartAfterStopOf(set.getStartAfterStopOf())
                             .setVersion(draft.index()));

@@ -39,6 +39,7 @@ import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainSettings;
@@ -480,6 +481,13 @@ class ManagerStoredFormatsTest {
         try (InputStream slot = resource("probation.slot"); InputStream record = resource("event-horizon.record")) {
             assertThat(SlotProgress.parseFrom(slot).getOnProbation()).isTrue();
             assertThat(SnapshotRecord.parseFrom(record).getEventHorizon().getIndex()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void readsTheStatusOfAKilledContainer() throws Exception {
+        try (InputStream in = resource("killed.container")) {
+            assertThat(ContainerStatus.parseFrom(in).getKilledAfter().getSeconds()).isEqualTo(10);
         }
     }
 

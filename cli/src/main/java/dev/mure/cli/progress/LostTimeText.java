@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Describes in one line where an update lost time, and what the user can change. */
+/** Describes in one line where an update killed tasks or lost time, and what the user can change. */
 public final class LostTimeText {
 
     private final List<String> killed = new ArrayList<>();
@@ -18,20 +18,21 @@ public final class LostTimeText {
 
     private LostTimeText() {}
 
-    /** Returns the line for a service, which names flags; empty if no time was lost. */
+    /** Returns the line for a service, which names flags; empty if there is no advice. */
     static Optional<String> of(String service, LostTime lost) {
         LostTimeText text = new LostTimeText();
         text.add(service, lost);
-        return text.line("--init or --stop-signal", "--health-interval", "--health-start-interval");
+        return text.line("--stop-grace-period", "--init or --stop-signal", "--health-interval",
+                "--health-start-interval");
     }
 
-    /** Returns the line for all services of a stack, which names compose keys; empty if no time was lost. */
+    /** Returns the line for all services of a stack, which names compose keys; empty if there is no advice. */
     public static Optional<String> of(StackView stack) {
         LostTimeText text = new LostTimeText();
         for (StackServiceView service : stack.getServicesList()) {
             text.add(service.getName(), service.getLostTime());
         }
-        return text.line("init or stop_signal", "healthcheck.interval", "start_interval");
+        return text.line("stop_grace_period", "init or stop_signal", "healthcheck.interval", "start_interval");
     }
 
     private void add(String service, LostTime lost) {
@@ -48,16 +49,18 @@ public final class LostTimeText {
         return service + " (" + GoDuration.format(Duration.ofMillis(millis)) + " each)";
     }
 
-    private Optional<String> line(String stopSettings, String intervalSetting, String startIntervalSetting) {
+    private Optional<String> line(String graceSetting, String stopSettings, String intervalSetting,
+            String startIntervalSetting) {
         List<String> causes = new ArrayList<>();
         if (!killed.isEmpty()) {
-            causes.add("old tasks of " + String.join(", ", killed) + " ignored their stop signal and were killed:"
-                    + " handle the signal, or set " + stopSettings);
+            causes.add("old tasks of " + String.join(", ", killed) + " were killed after their grace period: raise "
+                    + graceSetting + " if they need longer; if they ignore their stop signal, set " + stopSettings);
         }
         if (!unchecked.isEmpty()) {
-            causes.add("new tasks of " + String.join(", ", unchecked) + " waited for their health check's interval:"
+            causes.add("time was lost because new tasks of " + String.join(", ", unchecked)
+                    + " waited for their health check's interval:"
                     + " shorten " + intervalSetting + (longStartInterval ? " and " + startIntervalSetting : ""));
         }
-        return causes.isEmpty() ? Optional.empty() : Optional.of("time was lost because " + String.join("; ", causes));
+        return causes.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", causes));
     }
 }

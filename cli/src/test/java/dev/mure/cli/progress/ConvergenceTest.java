@@ -89,8 +89,9 @@ class ConvergenceTest {
         update.observe(progress.build(), 0);
         scale.observe(progress.build(), 0);
 
-        assertThat(update.lostTime()).contains("time was lost because old tasks of redis (10s each) ignored their stop"
-                + " signal and were killed: handle the signal, or set --init or --stop-signal; new tasks of redis"
+        assertThat(update.lostTime()).contains("old tasks of redis (10s each) were killed after their grace period:"
+                + " raise --stop-grace-period if they need longer; if they ignore their stop signal, set --init or"
+                + " --stop-signal; time was lost because new tasks of redis"
                 + " (30s each) waited for their health check's interval: shorten --health-interval");
         assertThat(scale.lostTime()).isEmpty();
 

@@ -36,8 +36,15 @@ class LostTimeIT {
         assertThat(deploy(directory, "1s", 1)).isEmpty();
 
         assertThat(deploy(directory, "6s", 2)).singleElement().asString()
-                .contains("old tasks of shop_worker (3s each)", "stop_signal", "healthcheck.interval");
+                .contains("old tasks of shop_worker (3s each)", "stop_grace_period", "stop_signal",
+                        "healthcheck.interval");
+        assertThat(SHARED.get().cli().run("service", "ps", "shop_worker").succeeded())
+                .contains("killed after its grace period of 3s");
+        assertThat(SHARED.get().cli().run("events", "--since", "1h", "--until", "0s").succeeded())
+                .containsOnlyOnce("service task-killed").doesNotContain("task-failed");
         assertThat(deploy(directory, "6s", 3)).as("no task was replaced").isEmpty();
+        assertThat(lostTime("service update --force --update-order start-first shop_worker")).singleElement()
+                .asString().contains("were killed", "--stop-grace-period");
         assertThat(lostTime("service update --stop-signal SIGUSR1 --health-interval 1s shop_worker")).singleElement()
                 .asString().contains("--stop-signal").doesNotContain("--health-interval");
         assertThat(lostTime("service update --force shop_worker")).isEmpty();
@@ -61,6 +68,7 @@ class LostTimeIT {
     private static List<String> lostTime(String commandLine) {
         CliResult result = SHARED.get().cli().run(commandLine.split(" "));
         result.succeeded();
-        return result.err().lines().filter(line -> line.contains("time was lost")).toList();
+        return result.err().lines().filter(line -> line.contains("time was lost") || line.contains("were killed"))
+                .toList();
     }
 }

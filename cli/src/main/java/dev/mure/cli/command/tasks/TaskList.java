@@ -143,6 +143,12 @@ public final class TaskList {
      */
     private static String error(TaskView view, boolean noTrunc, Invocation invocation) {
         String error = view.getTask().getStatus().getError();
+        if (view.getTask().getStatus().getContainer().hasKilledAfter()) {
+            String problem = error.isEmpty() && view.getTrouble().isEmpty()
+                    ? ""
+                    : TaskProblemText.describe(view).replace('\n', ' ') + "; ";
+            return "\"" + problem + view.getTask().getStatus().getMessage() + " (--stop-grace-period)\"";
+        }
         if (error.isEmpty() || !view.getTrouble().isEmpty()) {
             String problem = TaskProblemText.describe(view, invocation.environment().time().now()).replace('\n', ' ');
             return problem.isEmpty() ? "" : "\"" + problem + "\"";

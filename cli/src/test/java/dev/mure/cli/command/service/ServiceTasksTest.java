@@ -59,6 +59,18 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
+    void showsAKillInFull() {
+        TaskView.Builder killed = SampleViews
+                .task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1, "").toBuilder();
+        killed.getTaskBuilder().getStatusBuilder().setMessage("killed after its grace period of 10s")
+                .getContainerBuilder().getKilledAfterBuilder().setSeconds(10);
+        manager.respond("ListTasks", ListTasksResponse.newBuilder().addTasks(killed).build());
+
+        assertThat(CliRun.onTerminal(manager, 200, "service", "ps", "redis").out())
+                .contains("\"killed after its grace period of 10s (--stop-grace-period)\"");
+    }
+
+    @Test
     void doesNotTruncateErrorsInAPipe() {
         manager.respond("ListTasks", history());
 

@@ -2,6 +2,7 @@ package dev.mure.manager.api.docker;
 
 import dev.mure.docker.EventDocument;
 import dev.mure.manager.state.events.TaskFailures;
+import dev.mure.manager.state.events.TaskKills;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.Event;
@@ -53,7 +54,8 @@ final class EventEndpoints {
         for (Event event : response.getEventsList()) {
             // Docker's clients would take the event of a pushed image for one of their engine's images, and
             // may take any event of a service for a change of its spec.
-            if (!event.getType().equals("image") && !event.getAction().equals(TaskFailures.EVENT_ACTION)) {
+            if (!event.getType().equals("image") && !event.getAction().equals(TaskFailures.EVENT_ACTION)
+                    && !event.getAction().equals(TaskKills.EVENT_ACTION)) {
                 sink.write((JsonTreeWriter.compact(EventDocument.of(event)) + '\n').getBytes(StandardCharsets.UTF_8));
             }
         }

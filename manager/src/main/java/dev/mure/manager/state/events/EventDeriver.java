@@ -40,7 +40,8 @@ import java.util.TreeMap;
 
 /**
  * Derives user-visible events from the difference between two states. Mure's internal bookkeeping produces no
- * events. Neither do task-level changes, which are too numerous, except the failures that a planner has selected.
+ * events. Neither do task-level changes, which are too numerous, except kills and the failures that a planner has
+ * selected.
  *
  * @param author the user who caused the change; empty if no user requested it
  */
@@ -73,6 +74,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofFailedTasks).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofDepartures(service))));
+        TaskKills.between(before, after, delta.tasks())
+                .forEach((id, tasks) -> after.service(id).ifPresent(service -> events.add(ofKills(service, tasks))));
         if (delta.services().stream().anyMatch(id -> ServiceDomain.differ(before.service(id), after.service(id)))) {
             events.addAll(ofLostProtections());
         }
@@ -146,19 +149,36 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             return Optional.empty();
         }
         Task task = history.getNewest().getTask();
-        Map<String, String> attributes = nameAttributes(service.getName());
-        attributes.put("task.id", task.getId());
+        Map<String, String> attributes = taskAttributes(service, task, count);
         attributes.put("task.error", task.getStatus().getError());
-        attributes.put("task.node", after.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId()));
-        attributes.put("revision", Long.toString(task.getRevision()));
-        if (count > 1) {
-            attributes.put("omitted", Long.toString(count - 1));
-        }
         // By service, because a crash loop soon pushes this task out of the retained failures.
         if (task.getStatus().getContainer().getStarted()) {
             attributes.put("logs", "mure service logs " + service.getName());
         }
         return Optional.of(event("service", TaskFailures.EVENT_ACTION, service.getId(), attributes));
+    }
+
+    /** A removed service has this event too, because nothing else remains of its tasks. */
+    private Event ofKills(Service service, List<Task> killed) {
+        Map<String, String> attributes = taskAttributes(service, killed.getFirst(), killed.size());
+        attributes.put("advice", "raise --stop-grace-period if it needs longer; if it ignores its stop signal, set"
+                + " --init or --stop-signal");
+        return event("service", TaskKills.EVENT_ACTION, service.getId(), attributes);
+    }
+
+    /** Describes one of {@code count} tasks. */
+    private Map<String, String> taskAttributes(Service service, Task task, long count) {
+        Map<String, String> attributes = nameAttributes(service.getName());
+        attributes.put("task.id", task.getId());
+        attributes.put("task.node", after.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId()));
+        attributes.put("revision", Long.toString(task.getRevision()));
+        if (task.getStatus().getContainer().hasKilledAfter()) {
+            attributes.put("task.message", task.getStatus().getMessage());
+        }
+        if (count > 1) {
+            attributes.put("omitted", Long.toString(count - 1));
+        }
+        return attributes;
     }
 
     /** Returns an event for each slot that has just started away from the data of its bind mounts. */

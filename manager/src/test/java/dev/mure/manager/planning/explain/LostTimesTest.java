@@ -17,19 +17,17 @@ class LostTimesTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            STOP_FIRST,   50, SHUTDOWN, 137, '',      10, 10000
-            START_FIRST,  50, SHUTDOWN, 137, '',      10,     0
-            STOP_FIRST,  150, SHUTDOWN, 137, '',      10,     0
-            STOP_FIRST,   50, FAILED,   137, '',      10,     0
-            STOP_FIRST,   50, SHUTDOWN, 143, '',      10,     0
-            STOP_FIRST,   50, SHUTDOWN, 137, SIGKILL, 10,     0
-            STOP_FIRST,   50, SHUTDOWN, 137, '',       1,     0
+            STOP_FIRST,   50, SHUTDOWN, killed_after { seconds: 10 }, 10000
+            START_FIRST,  50, SHUTDOWN, killed_after { seconds: 10 }, 10000
+            STOP_FIRST,  150, SHUTDOWN, killed_after { seconds: 10 },     0
+            STOP_FIRST,   50, FAILED,   killed_after { seconds: 10 },     0
+            STOP_FIRST,   50, SHUTDOWN, exit_code: 137,                   0
+            STOP_FIRST,   50, SHUTDOWN, killed_after { seconds: 1 },      0
             """)
-    void countsAKillOnlyIfTheRolloutWaitedForIt(String order, long started, String taskState, int exitCode,
-            String signal, int graceSeconds, long lostMillis) throws Exception {
-        ClusterState state =
-                state("stop_signal: '%s' stop_grace_period { seconds: %d }".formatted(signal, graceSeconds),
-                        1, "state: TASK_STATE_%s container { exit_code: %d }".formatted(taskState, exitCode));
+    void countsTheKillsOfTheRolloutWithEitherOrder(String order, long started, String taskState, String container,
+            long lostMillis) throws Exception {
+        ClusterState state = state("stop_grace_period { seconds: 60 }", 1,
+                "state: TASK_STATE_%s container { %s }".formatted(taskState, container));
 
         assertThat(LostTimes.of(state, rollout(order, started)).map(LostTime::getStopGraceMillis).orElse(0L))
                 .isEqualTo(lostMillis);

@@ -6,6 +6,7 @@ import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.Mount;
@@ -56,6 +57,27 @@ class NotificationPlannerTest {
 
         cluster.update("v2");
         assertThat(notified.run(300)).singleElement().asString().startsWith("RESOLVED web ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"STOP_FIRST, false", "START_FIRST, false", "STOP_FIRST, true"})
+    void aKillAfterTheGracePeriodIsOnlyAnEvent(UpdateConfig.Order order, boolean removed) {
+        cluster.create("v1", 1).updatePolicy(policy -> policy.setOrder(order)).settle();
+        if (removed) {
+            cluster.remove();
+        } else {
+            cluster.update("v2");
+        }
+        while (TaskStates.isDesired(cluster.oldest(1))) {
+            cluster.runAgentSteps(1).advance(1_000);
+        }
+        ContainerStatus.Builder killed = ContainerStatus.newBuilder().setStarted(true).setExitCode(137);
+        killed.getKilledAfterBuilder().setSeconds(10);
+        cluster.shutDownWith(cluster.oldest(1), killed.build());
+
+        assertThat(notified.run(600)).isEmpty();
+        assertThat(cluster.events()).filteredOn(event -> event.getAction().startsWith("task-")).singleElement()
+                .asString().contains("task-killed", "--stop-grace-period");
     }
 
     @Test

@@ -233,12 +233,15 @@ function describeRequestsEvent({ revision, 'problem.message': problem }) {
     : { description: 'is no longer failing requests', reason: `revision ${revision} has recovered or stopped` };
 }
 
-/** @param {Record<string, string>} attributes */
-function describeTaskFailure({ omitted, 'task.node': node, 'task.error': error = '' }) {
+/**
+ * @param {'failed' | 'killed'} outcome
+ * @param {Record<string, string>} attributes
+ */
+function describeEndedTasks(outcome, { omitted, 'task.node': node, 'task.error': error, 'task.message': message }) {
   const count = 1 + Number(omitted ?? 0);
   return {
-    description: count > 1 ? `had ${formatNumber(count)} failed tasks, the last on ${node}` : `had a failed task on ${node}`,
-    reason: error,
+    description: count > 1 ? `had ${formatNumber(count)} ${outcome} tasks, the last on ${node}` : `had a ${outcome} task on ${node}`,
+    reason: error ?? message ?? '',
   };
 }
 
@@ -255,7 +258,8 @@ export function describeEvent({ action, type, attributes = [] }) {
     description: lifecycleLabel ?? UPDATE_STATE_LABELS[values['updatestate.new'] ?? ''] ?? 'changed',
     reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
     changes,
-    ...(action === 'task-failed' ? describeTaskFailure(values) : {}),
+    ...(action === 'task-failed' ? describeEndedTasks('failed', values) : {}),
+    ...(action === 'task-killed' ? describeEndedTasks('killed', values) : {}),
     ...('run.result' in values ? { description: `failed its run ${values['run.number']}`, reason: values['run.error'] ?? '' } : {}),
     ...(type === 'domain' ? describeDomainEvent(values) : {}),
     ...(type === 'service' && 'problem.new' in values ? describeRequestsEvent(values) : {}),

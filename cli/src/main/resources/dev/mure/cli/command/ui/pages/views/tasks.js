@@ -27,6 +27,7 @@ function TaskRow({ view, used, onShowLog }) {
       <td>
         ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
         ${(status.error || view.trouble) && html`<p class="error">${status.error || view.trouble}</p>`}
+        ${status.container?.killedAfter && html`<p class="muted">${status.message}</p>`}
       </td>
       <td class="wide muted">${formatResources(used)}</td>
       <td class="task-actions">

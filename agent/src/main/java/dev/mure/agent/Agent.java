@@ -24,6 +24,7 @@ import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.streams.TaskStreams;
+import dev.mure.agent.task.StopRecords;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.traffic.IngressProxy;
@@ -160,7 +161,7 @@ final class Agent {
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, pushedImages, outbox,
                         SupervisionSettings.defaults(), cluster.record().isCleanedUp(nodeId),
                         () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(savedLogs),
-                        disks);
+                        disks, StopRecords.open(stateDirectory, disks));
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
                         new DataDisks(engine::dataDirectories));

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * is interrupted. All except the {@code await} methods have their own timeout, after which they fail with
  * {@link ContainerRuntimeException.Kind#UNREACHABLE}.
  *
- * <p>A container outlives the agent: it runs until it exits, {@link #stop} is called, or the host shuts down. Every
+ * <p>A container outlives the agent: it runs until it exits, it is killed, or the host shuts down. Every
  * method is idempotent, and may be retried after an unknown outcome.
  */
 public interface ContainerRuntime extends AutoCloseable {
@@ -140,11 +140,11 @@ public interface ContainerRuntime extends AutoCloseable {
         return Optional.empty();
     }
 
-    /**
-     * Sends the container its stop signal, and kills it if it is still running after {@code grace}. When this method
-     * returns, the container is not running. Succeeds if the container is gone.
-     */
-    void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException;
+    /** Returns the stop signal of a container that the agent is stopping; empty unless the container is running. */
+    Optional<StopSignal> stopSignal(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
+
+    /** Kills the container, and returns when it is not running. Succeeds if the container has exited or is gone. */
+    void kill(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Removes the container and its logs, and kills it first if it is running. Succeeds if the container is already

@@ -49,6 +49,7 @@ final class TaskController {
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
     private final TaskStatusReporter reporter;
+    private final StopRecords stops;
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
     private final Semaphore events = new Semaphore(0);
@@ -91,18 +92,19 @@ final class TaskController {
             NetworkAccess networks, PushedImageProvider pushedImages, StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
             Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd,
-            Optional<SavedLogs> savedLogs, DiskMonitor disks) {
+            Optional<SavedLogs> savedLogs, DiskMonitor disks, StopRecords stops) {
+        this.stops = stops;
         this.taskId = taskId;
         this.runtime = runtime;
         this.settings = settings;
         this.mayStartAfter = mayStartAfter;
-        reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor, settings.outputTimeout());
+        reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor, stops, settings.outputTimeout());
         probes = new TaskProbes(scope, runtime, settings, events::release);
         this.container = new TrackedContainer(container, found);
         present = !this.container.isAbsent();
         supervisor = Thread.ofVirtual().name("task-" + taskId)
                 .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
-                        reporter, settings, onEnd, savedLogs, disks), log::error));
+                        reporter, settings, onEnd, savedLogs, disks, stops), log::error));
     }
 
     String taskId() {
@@ -142,7 +144,8 @@ final class TaskController {
         if (newLogin && currentAction == Action.PREPARE && !registryError.isNone()) {
             supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
         }
-        predecessor = latest.getDesired().getStartAfterStopOf();
+        boolean cancelled = TaskStateOrder.requiresStop(latest.getDesired().getState());
+        predecessor = cancelled ? "" : latest.getDesired().getStartAfterStopOf();
         deleted = false;
         if (initial && TaskStateOrder.isBefore(latest.getObserved(), observed)) {
             reporter.resend(observed);
@@ -308,6 +311,10 @@ final class TaskController {
 
     private TaskSnapshot snapshot() {
         ContainerHealth health = probes.health(container, assignment);
+        if (!(health instanceof ContainerHealth.Unhealthy) && stops.get(taskId).isPresent()) {
+            // A signal cannot be taken back, even if the check passes again or a restarted agent has lost its result.
+            health = new ContainerHealth.Unhealthy("it had already received its stop signal");
+        }
         if (deleted) {
             TaskState known = TaskStateOrder.max(observed, TaskState.TASK_STATE_SHUTDOWN);
             return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container.state(), container.neverRan(), health,
@@ -406,6 +413,11 @@ final class TaskController {
     /** Returns true if the container was last known to be running. */
     synchronized boolean isRunning() {
         return container.isRunning();
+    }
+
+    /** Returns the main process of the running container; otherwise 0. */
+    synchronized long pid() {
+        return container.state() instanceof ContainerState.Running(long pid) ? pid : 0;
     }
 
     /** Returns the container of a task that has run and terminated. */

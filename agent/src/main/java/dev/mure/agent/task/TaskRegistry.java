@@ -47,6 +47,7 @@ public final class TaskRegistry implements AutoCloseable {
     private final VolumeRemover volumes;
     private final Optional<SavedLogs> savedLogs;
     private final DiskMonitor disks;
+    private final StopRecords stops;
     private final PredecessorContainers predecessors;
 
     // Written by the session thread before the first assignment.
@@ -61,7 +62,7 @@ public final class TaskRegistry implements AutoCloseable {
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
             SupervisionSettings settings) {
         this(nodeId, runtime, networks, PushedImageProvider.NONE, statuses, settings, true, () -> {}, Optional.empty(),
-                new DiskMonitor());
+                new DiskMonitor(), StopRecords.inMemory());
     }
 
     /**
@@ -73,7 +74,8 @@ public final class TaskRegistry implements AutoCloseable {
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks,
             PushedImageProvider pushedImages, StatusSink statuses, SupervisionSettings settings, boolean cleanedUp,
-            Runnable onCleanedUp, Optional<SavedLogs> savedLogs, DiskMonitor disks) {
+            Runnable onCleanedUp, Optional<SavedLogs> savedLogs, DiskMonitor disks, StopRecords stops) {
+        this.stops = stops;
         this.savedLogs = savedLogs;
         this.disks = disks;
         this.nodeId = nodeId;
@@ -106,6 +108,7 @@ public final class TaskRegistry implements AutoCloseable {
             tasks.computeIfAbsent(found.container().taskId(),
                     taskId -> supervise(taskId, found.state(), Optional.of(found)));
         }
+        stops.retainOnly(tasks.keySet());
         adopted = true;
         if (!inventory.isEmpty()) {
             log.info("Adopted {} containers", inventory.size());
@@ -309,7 +312,8 @@ public final class TaskRegistry implements AutoCloseable {
         NodeScope nodeScope = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
         TaskController task =
                 new TaskController(taskId, nodeScope, runtime, files, networks, pushedImages, statuses, settings,
-                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, savedLogs, disks);
+                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, savedLogs, disks,
+                        stops);
         task.start();
         return task;
     }

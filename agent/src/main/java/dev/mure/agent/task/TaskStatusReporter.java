@@ -10,8 +10,10 @@ import dev.mure.agent.runtime.OutputSanitizer;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.task.TaskAction.Report;
 import dev.mure.agent.task.probe.PortProber;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.ImageDetails;
@@ -32,6 +34,7 @@ final class TaskStatusReporter {
 
     /** Longer error messages are truncated, because they are replicated to every manager. */
     private static final int MAX_ERROR_CHARS = 1_000;
+    private static final int SIGKILL_EXIT_CODE = 128 + 9;
 
     /** A failure status that is waiting for the last output lines of its container. */
     private record PendingFailure(TaskStatus status, ContainerRef container) {}
@@ -40,6 +43,7 @@ final class TaskStatusReporter {
     private final ContainerRuntime runtime;
     private final StatusSink statuses;
     private final Predicate<String> hasSuccessor;
+    private final StopRecords stops;
     private final Duration outputTimeout;
     private Optional<TaskStatus> lastStatus = Optional.empty();
     /** Accessed only by the task's thread. */
@@ -50,7 +54,8 @@ final class TaskStatusReporter {
      *     block
      */
     TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> hasSuccessor,
-            Duration outputTimeout) {
+            StopRecords stops, Duration outputTimeout) {
+        this.stops = stops;
         this.taskId = taskId;
         this.runtime = runtime;
         this.statuses = statuses;
@@ -72,6 +77,13 @@ final class TaskStatusReporter {
                 .setRegistryTrouble(report.registryUnavailable());
         report.error().toReason().ifPresent(status::setErrorReason);
         container.ifPresent(existing -> status.setContainer(describe(existing, state, ports, probeWarning)));
+        // The program may have exited by itself just before the kill.
+        if (state instanceof ContainerState.Exited exit && exit.code() == SIGKILL_EXIT_CODE) {
+            stops.get(taskId).filter(stop -> stop.phase() == StopRecord.Phase.KILLED).ifPresent(stop -> {
+                status.setMessage("killed after its grace period of " + GoDuration.format(stop.expiredGrace()));
+                status.getContainerBuilder().setKilledAfter(ProtoTime.toProto(stop.expiredGrace()));
+            });
+        }
         TaskStatus current = status.build();
         lastStatus = Optional.of(current);
         if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {

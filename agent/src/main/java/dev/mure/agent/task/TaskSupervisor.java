@@ -19,13 +19,10 @@ import dev.mure.agent.runtime.VolumeMarker;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.probe.TaskProber;
-import dev.mure.features.ProtoTime;
-import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -39,12 +36,6 @@ import org.slf4j.LoggerFactory;
 final class TaskSupervisor implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
-
-    /**
-     * The maximum time from a completed stop call to the container's exit event. After that the event is considered
-     * lost.
-     */
-    private static final Duration EXIT_EVENT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * A stopped task's log is saved once it has been left alone for this long, so that saving does not compete with the
@@ -65,6 +56,7 @@ final class TaskSupervisor implements Runnable {
     private final DiskMonitor disks;
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
+    private final TaskStopper stopper;
     private Backoff backoff;
     /** The desired state at the last failure. A different one need not wait for the backoff. */
     private TaskState desiredAtFailure = TaskState.TASK_STATE_NEW;
@@ -79,7 +71,7 @@ final class TaskSupervisor implements Runnable {
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, PushedImageProvider pushedImages, TaskStatusReporter reporter,
             SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<SavedLogs> savedLogs,
-            DiskMonitor disks) {
+            DiskMonitor disks, StopRecords stops) {
         this.disks = disks;
         this.task = task;
         this.scope = scope;
@@ -91,6 +83,7 @@ final class TaskSupervisor implements Runnable {
         this.settings = settings;
         this.onEnd = onEnd;
         this.savedLogs = savedLogs;
+        stopper = new TaskStopper(task, runtime, networks, stops, settings.defaultGrace());
         backoff = Backoff.none(settings);
     }
 
@@ -114,6 +107,7 @@ final class TaskSupervisor implements Runnable {
         }
         reporter.flushPendingFailure();
         if (task.isDone()) {
+            stopper.forget();
             onEnd.accept(task);
         } else if (action == Action.WAIT) {
             backoff = Backoff.none(settings);
@@ -158,7 +152,7 @@ final class TaskSupervisor implements Runnable {
             switch (action) {
                 case LOOK -> task.updateContainer(runtime.find(scope, task.taskId()));
                 case PREPARE, START -> prepareOrStart(action);
-                case STOP -> stop();
+                case STOP -> stopper.stop();
                 case REMOVE -> {
                     runtime.remove(task.container());
                     task.updateContainer(Optional.empty());
@@ -241,35 +235,6 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    /** Returns once the container's exit is observed, which may be before the runtime's call returns. */
-    private void stop() throws ContainerRuntimeException, InterruptedException {
-        Assignment assignment = task.assignment();
-        Duration residual = task.residualDrain();
-        boolean receivesTraffic =
-                assignment.getEndpointPortsCount() > 0 || assignment.getAddressesCount() > 0 || residual.isPositive();
-        StopCall call = StopCall.start(task.taskId(), runtime, networks, task.container(),
-                receivesTraffic ? Optional.of(() -> drainPeriod(residual)) : Optional.empty(), gracePeriod(),
-                task::wake);
-        try {
-            while (task.isRunning() && !call.isDone()) {
-                task.awaitEvent();
-            }
-        } catch (InterruptedException e) {
-            call.cancel();
-            throw e;
-        }
-        if (!task.isRunning()) {
-            return;
-        }
-        call.requireSuccess();
-        Deadline deadline = Deadline.after(EXIT_EVENT_TIMEOUT);
-        while (task.isRunning()) {
-            if (!task.awaitEvent(deadline.remaining())) {
-                task.invalidateContainerState();
-            }
-        }
-    }
-
     private List<TaskFile> files() throws ContainerRuntimeException {
         Assignment assignment = task.assignment();
         try {
@@ -298,24 +263,5 @@ final class TaskSupervisor implements Runnable {
         return assignment.getTaskName().isEmpty()
                 ? ContainerRequest.nameOf(assignment.getServiceName(), assignment.getSlot(), assignment.getTaskId())
                 : assignment.getTaskName();
-    }
-
-    /**
-     * Evaluated repeatedly, so that a changed drain period applies immediately. A task that is stopped for being
-     * unhealthy is not drained. The shutdown delay counts towards the period.
-     *
-     * @param residual the minimum
-     */
-    private Duration drainPeriod(Duration residual) {
-        Assignment assignment = task.assignment();
-        return assignment.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                ? Duration.ZERO
-                : Collections.max(List.of(residual,
-                        ProtoTime.toDuration(assignment.getDrainPeriod()).minus(task.shutdownDelay())));
-    }
-
-    private Duration gracePeriod() {
-        var spec = task.assignment().getSpec().getContainer();
-        return spec.hasStopGracePeriod() ? ProtoTime.toDuration(spec.getStopGracePeriod()) : settings.defaultGrace();
     }
 }

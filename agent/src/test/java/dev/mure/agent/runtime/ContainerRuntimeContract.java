@@ -11,7 +11,6 @@ import dev.mure.v1.TaskOutput;
 import dev.mure.v1.Ulimit;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -97,7 +96,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = start("echo once; " + RUN_UNTIL_STOPPED);
         runtime.start(container);
         awaitOutput(container, "once");
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(runtime.logs(container, 10)).containsOnlyOnce("once");
     }
 
@@ -106,18 +105,23 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = start("trap 'echo asked; exit 7' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
 
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
 
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(7, ""));
         assertThat(runtime.logs(container, 10)).contains("asked");
     }
 
     @Test
-    void stopKillsAfterTheGracePeriod() throws Exception {
+    void killEndsAContainerThatIgnoresItsStopSignal() throws Exception {
         ContainerRef container = start("trap '' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
 
-        runtime.stop(container, Duration.ofSeconds(1));
+        StopSignal signal = runtime.stopSignal(container).orElseThrow();
+        signal.send();
+        runtime.kill(container);
+        // Both may race with the exit.
+        signal.send();
+        runtime.kill(container);
 
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(137, ""));
     }
@@ -131,7 +135,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         runtime.start(container);
         awaitOutput(container, "ready");
 
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
 
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(9, ""));
     }
@@ -146,7 +150,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
                     .setStopSignal("SIGKILL")
                     .build())).container();
             runtime.start(container);
-            runtime.stop(container, LONG_GRACE_PERIOD);
+            runtime.stopSignal(container).orElseThrow().send();
             assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(137, ""));
         }
     }
@@ -156,7 +160,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = start(RUN_UNTIL_STOPPED);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<ContainerState> exit = threads.submit(() -> runtime.await(container));
-            runtime.stop(container, LONG_GRACE_PERIOD);
+            stop(container);
             assertThat(exit).succeedsWithin(TIMEOUT).isInstanceOf(ContainerState.Exited.class);
         }
     }
@@ -255,7 +259,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         });
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<ContainerState> exit = threads.submit(() -> runtime.await(container));
-            runtime.stop(container, LONG_GRACE_PERIOD);
+            stop(container);
             assertThat(exit).succeedsWithin(TIMEOUT).isEqualTo(new ContainerState.Exited(4, ""));
         }
     }
@@ -300,14 +304,14 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = prepare("exit 0").container();
         runtime.remove(container);
         runtime.remove(container);
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(runtime.find(scope, container.taskId())).isEmpty();
     }
 
     @Test
     void stoppingAnUnstartedContainerIsANoOp() throws Exception {
         ExistingContainer prepared = prepare("exit 0");
-        runtime.stop(prepared.container(), LONG_GRACE_PERIOD);
+        stop(prepared.container());
         assertThat(state(prepared)).isEqualTo(new ContainerState.Created());
     }
 
@@ -315,7 +319,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
     void anExitedContainerStaysUntilItIsRemoved() throws Exception {
         ContainerRef container = start("echo last words; exit 1");
         runtime.await(container);
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(runtime.logs(container, 10)).containsExactly("last words");
         assertThat(stateOf(container)).isEqualTo(new ContainerState.Exited(1, ""));
     }
@@ -334,7 +338,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerHealth unhealthy = new ContainerHealth.Unhealthy("no answer");
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(unhealthy);
 
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
 
         assertThat(healthOf(container)).isEqualTo(unhealthy);
         runtime.close();
@@ -409,7 +413,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
     void waitingForHealthReturnsWhenTheContainerExits() throws Exception {
         ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED);
         awaitHealthMatching(container, health -> health instanceof ContainerHealth.Healthy);
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy())).isEmpty();
     }
 

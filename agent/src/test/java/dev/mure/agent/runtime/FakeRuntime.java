@@ -40,12 +40,15 @@ public final class FakeRuntime implements ContainerRuntime {
     private final Map<String, String> digests = new HashMap<>();
     private final Map<String, InetSocketAddress> endpoints = new HashMap<>();
     private final Map<String, OpenConnections> connections = new HashMap<>();
+    private final Map<String, StopSignal.Disposition> dispositions = new HashMap<>();
+    private long nextRestartPid = 200;
     private String registryProblem = "";
     private Optional<VolumeHost> volumeHost = Optional.empty();
 
     private static final class FakeContainer {
         final NodeScope scope;
         ContainerState state = new ContainerState.Created();
+        boolean signalled;
         ContainerHealth health = new ContainerHealth.None();
         CompletableFuture<ContainerState> exit = new CompletableFuture<>();
 
@@ -73,6 +76,11 @@ public final class FakeRuntime implements ContainerRuntime {
     /** Sets the client connections that are open to a task. */
     public synchronized void setOpenConnections(String taskId, OpenConnections open) {
         connections.put(taskId, open);
+    }
+
+    /** Makes the task's container survive its stop signal, with this disposition. */
+    public synchronized void setDisposition(String taskId, StopSignal.Disposition disposition) {
+        dispositions.put(taskId, disposition);
     }
 
     /** Blocks matching calls, for example `prepare a`, until {@link #unblock}. */
@@ -163,7 +171,7 @@ public final class FakeRuntime implements ContainerRuntime {
     public synchronized void restart(String taskId) {
         FakeContainer fake = Objects.requireNonNull(containers.get(taskId), taskId);
         fake.exit = new CompletableFuture<>();
-        transition(fake, new ContainerState.Running(200));
+        transition(fake, new ContainerState.Running(nextRestartPid++));
     }
 
     public synchronized ContainerState state(String taskId) {
@@ -321,12 +329,47 @@ public final class FakeRuntime implements ContainerRuntime {
         return Optional.ofNullable(connections.get(container.taskId()));
     }
 
+    /** A signal is the call `stop a`. If `respond a` fails, the signal is sent and its response is lost. */
     @Override
-    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        interceptCall("stop " + container.taskId());
-        synchronized (this) {
-            transition(requireContainer(container), new ContainerState.Exited(0, ""));
+    public synchronized Optional<StopSignal> stopSignal(ContainerRef container) {
+        String taskId = container.taskId();
+        FakeContainer fake = containers.get(taskId);
+        if (fake == null || !(fake.state instanceof ContainerState.Running)) {
+            return Optional.empty();
         }
+        return Optional.of(new StopSignal() {
+            @Override
+            public void send() throws ContainerRuntimeException, InterruptedException {
+                interceptCall("stop " + taskId);
+                synchronized (FakeRuntime.this) {
+                    fake.signalled = true;
+                    if (!dispositions.containsKey(taskId)) {
+                        transition(fake, new ContainerState.Exited(0, ""));
+                    }
+                    throwIfConfigured("respond " + taskId);
+                }
+            }
+
+            @Override
+            public boolean wasSent(Duration age) {
+                synchronized (FakeRuntime.this) {
+                    return fake.signalled;
+                }
+            }
+
+            @Override
+            public Disposition disposition() {
+                synchronized (FakeRuntime.this) {
+                    return dispositions.getOrDefault(taskId, Disposition.OTHER);
+                }
+            }
+        });
+    }
+
+    @Override
+    public void kill(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        interceptCall("kill " + container.taskId());
+        terminate(container.taskId(), new ContainerState.Exited(137, ""));
     }
 
     @Override

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeEach;
 public abstract class RuntimeTestBase {
 
     protected static final Duration TIMEOUT = Duration.ofSeconds(20);
-    protected static final Duration LONG_GRACE_PERIOD = Duration.ofSeconds(60);
 
     protected final NodeScope scope = new NodeScope("cluster-" + UUID.randomUUID(), "node-1");
     private final List<ContainerRuntime> openRuntimes = new ArrayList<>();
@@ -51,6 +50,16 @@ public abstract class RuntimeTestBase {
         ContainerRef container = prepare(script).container();
         runtime.start(container);
         return container;
+    }
+
+    /** Signals a running container once it can receive the signal, and waits for its exit. */
+    protected void stop(ContainerRef container) throws Exception {
+        Optional<StopSignal> signal = runtime.stopSignal(container);
+        if (signal.isPresent()) {
+            await().atMost(TIMEOUT).until(() -> signal.get().disposition() != StopSignal.Disposition.DROPPED);
+            signal.get().send();
+            var _ = runtime.await(container);
+        }
     }
 
     protected ContainerRequest request(String script, ContainerSpec.Builder spec) {

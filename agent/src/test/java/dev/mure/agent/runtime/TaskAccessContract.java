@@ -150,7 +150,7 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
             }
         });
         await().atMost(TIMEOUT).until(() -> texts(received).equals(List.of("before\n")));
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(follower.join(TIMEOUT)).isTrue();
         // The shell may print a message about its terminated sleep.
         assertThat(texts(received)).startsWith("before\n").endsWith("after\n");
@@ -254,7 +254,7 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
                 .build();
         try (RunningCommand command = runtime.access().exec(container, request)) {
             assertThat(command.read().getData().toStringUtf8()).isEqualTo("started\n");
-            runtime.stop(container, Duration.ZERO);
+            runtime.kill(container);
             assertThat(collect(command).exitCode).isEqualTo(137);
             await().atMost(TIMEOUT).until(() -> processes.count() == 0);
         }

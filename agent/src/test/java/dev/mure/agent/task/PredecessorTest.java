@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,29 @@ class PredecessorTest extends SupervisionTestBase {
         assertThat(lastStatus("old").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
         runtime.unblock("logs old");
         awaitState("old", TaskState.TASK_STATE_FAILED);
+    }
+
+    @Test
+    void aCancelledSuccessorNeverStartsAndTheNextOneStillWaits() throws Exception {
+        registry.adopt("cluster");
+        run("old");
+        runtime.block("stop old");
+        assign("old", TaskState.TASK_STATE_SHUTDOWN);
+        Assignment.Builder abandoned = successor("abandoned", "old").toBuilder();
+        registry.apply(changed(abandoned.build()));
+        awaitState("abandoned", TaskState.TASK_STATE_READY);
+
+        abandoned.getDesiredBuilder().setState(TaskState.TASK_STATE_SHUTDOWN);
+        registry.apply(changed(abandoned.build()));
+        awaitState("abandoned", TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(priorities).containsEntry("abandoned TASK_STATE_SHUTDOWN", ReportPriority.IMMEDIATE);
+        registry.apply(changed(successor("new", "old")));
+        awaitState("new", TaskState.TASK_STATE_READY);
+        assertThat(runtime.calls()).doesNotContain("start new");
+
+        runtime.unblock("stop old");
+        awaitState("new", TaskState.TASK_STATE_RUNNING);
+        assertThat(runtime.calls()).doesNotContain("start abandoned");
     }
 
     @Test

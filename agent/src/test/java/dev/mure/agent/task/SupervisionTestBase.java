@@ -101,7 +101,11 @@ abstract class SupervisionTestBase {
             public void report(VolumeDeletion volume) {
                 volumeReports.add(volume.getName() + ": " + volume.getError());
             }
-        }, settings, cleanedUp, onCleanedUp, savedLogs(), new DiskMonitor());
+        }, settings, cleanedUp, onCleanedUp, savedLogs(), new DiskMonitor(), stopRecords());
+    }
+
+    StopRecords stopRecords() {
+        return StopRecords.inMemory();
     }
 
     Optional<SavedLogs> savedLogs() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.VolumeHost;
 import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.docker.DockerRuntime;
@@ -63,6 +64,8 @@ class VolumePauseTest extends VolumeTestBase {
     void startTask() throws Exception {
         task = new ContainerRef("task", engine.docker("run", "-d", "--name", "db.1", "--label", "dev.mure.node=source",
                 "-v", "db:/data", "-e", "TOKEN=from-the-task", PrivateEngine.IMAGE, "sh", "-c", WRITER).strip());
+        StopSignal signal = runtime.stopSignal(task).orElseThrow();
+        await().atMost(TIMEOUT).until(() -> signal.disposition() == StopSignal.Disposition.CAUGHT);
     }
 
     @AfterEach
@@ -179,7 +182,8 @@ class VolumePauseTest extends VolumeTestBase {
     void aPausedTaskCanBeStoppedWhichFailsThePause() throws Exception {
         try (ContainerPause pause = host.pause(List.of(task), TIMEOUT)) {
             assertThat(isPaused()).isTrue();
-            runtime.stop(task, TIMEOUT);
+            runtime.stopSignal(task).orElseThrow().send();
+            var _ = runtime.await(task);
             assertThat(pause.end()).isEmpty();
         }
     }
@@ -242,7 +246,8 @@ class VolumePauseTest extends VolumeTestBase {
                 .docker("create", "-v", "db:/data", PrivateEngine.IMAGE, "sh", "-c", "read l < /data/file; echo $l")
                 .strip();
         assertThat(target.execute(adopt()).getError()).isEqualTo("volume db is in use by container db.1: stop it");
-        runtime.stop(task, TIMEOUT);
+        runtime.stopSignal(task).orElseThrow().send();
+        var _ = runtime.await(task);
 
         assertThat(target.succeed(adopt()).getSetAside()).isTrue();
 

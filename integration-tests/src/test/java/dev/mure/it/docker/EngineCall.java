@@ -30,6 +30,6 @@ public record EngineCall(String method, String path, long timeNanos) {
 
     /** Returns true if this call stops a container. */
     public boolean isStop() {
-        return method.equals("POST") && path.replaceFirst("\\?.*", "").endsWith("/stop");
+        return method.equals("POST") && path.replaceFirst("\\?.*", "").matches(".*/(stop|kill)");
     }
 }

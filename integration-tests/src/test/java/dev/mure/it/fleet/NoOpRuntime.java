@@ -14,6 +14,7 @@ import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.SpecSupport;
+import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.node.registry.StoredLogin;
@@ -115,7 +116,12 @@ final class NoOpRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void stop(ContainerRef ref, Duration grace) {
+    public Optional<StopSignal> stopSignal(ContainerRef ref) {
+        return lookup(ref.taskId()).map(container -> container::stop);
+    }
+
+    @Override
+    public void kill(ContainerRef ref) {
         lookup(ref.taskId()).ifPresent(Container::stop);
     }
 

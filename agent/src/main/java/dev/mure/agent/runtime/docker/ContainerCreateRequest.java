@@ -73,7 +73,7 @@ final class ContainerCreateRequest {
     }
 
     /** Rounds up to whole seconds, the engine's unit, so that the grace period is never shorter than requested. */
-    static int ceilSeconds(java.time.Duration grace) {
+    private static int ceilSeconds(java.time.Duration grace) {
         return Math.toIntExact(grace.plusSeconds(1).minusNanos(1).toSeconds());
     }
 

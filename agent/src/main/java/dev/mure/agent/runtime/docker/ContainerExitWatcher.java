@@ -20,15 +20,12 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Awaits the exits and restarts of containers, and tells the stops that it requested from other causes. */
 final class ContainerExitWatcher {
 
-    /** Added to the grace period, to allow for the kill and the engine's own work. */
-    private static final Duration STOP_TIMEOUT_MARGIN = Duration.ofSeconds(30);
     /** Bounds how long a restart goes unnoticed if its event is lost. */
     private static final Duration RESTART_POLL_INTERVAL = Duration.ofMinutes(5);
     /**
      * A container that was signalled within this time before its exit is assumed to have been terminated by the signal.
      */
     private static final Duration SIGNAL_WINDOW = Duration.ofMinutes(1);
-    private static final int NOT_MODIFIED = 304;
     private static final int NOT_FOUND = 404;
 
     private final EngineConnection engine;
@@ -94,17 +91,8 @@ final class ContainerExitWatcher {
         }
     }
 
-    void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        int seconds = ContainerCreateRequest.ceilSeconds(grace);
+    void onStopping(ContainerRef container) {
         stoppedByAgent.add(container.id());
-        try {
-            engine.run("stop " + container.id(), Duration.ofSeconds(seconds).plus(STOP_TIMEOUT_MARGIN),
-                    docker -> docker.stopContainerCmd(container.id()).withTimeout(seconds).exec());
-        } catch (EngineApiException e) {
-            if (e.status() != NOT_MODIFIED && e.status() != NOT_FOUND) {
-                throw EngineErrors.infrastructure(e);
-            }
-        }
     }
 
     void onRemoved(ContainerRef container) {

@@ -90,7 +90,7 @@ final class ContainerInspector {
         }
     }
 
-    private Optional<InspectContainerResponse> query(ContainerRef container)
+    Optional<InspectContainerResponse> query(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(engine.call("inspect " + container.id(), QUERY_TIMEOUT,

@@ -3,6 +3,7 @@ package dev.mure.agent.runtime.docker;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.node.Deadline;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +23,18 @@ final class ContainerProcesses {
             return Files.readString(Path.of("/proc", Long.toString(pid), "cgroup")).contains(container.id());
         } catch (IOException e) {
             return false; // The process is gone, or on another host.
+        }
+    }
+
+    /** Returns the process's {@code status} file; empty unless the agent sees the process in the container. */
+    static String status(ContainerRef container, long pid) {
+        try {
+            // The process's name need not be UTF-8.
+            return belongsTo(container, pid)
+                    ? Files.readString(Path.of("/proc", Long.toString(pid), "status"), StandardCharsets.ISO_8859_1)
+                    : "";
+        } catch (IOException e) {
+            return "";
         }
     }
 

@@ -19,6 +19,7 @@ import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.RuntimeDescription;
+import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.VolumeHost;
@@ -76,6 +77,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final ContainerEvents events;
     private final ContainerInspector containerInspector;
     private final ContainerExitWatcher exits;
+    private final ContainerSignals signals;
     private final HealthWatcher health;
     private final DockerVolumeHost volumes;
     private final DockerFiles files;
@@ -131,6 +133,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.events = new ContainerEvents(engine);
         this.containerInspector = new ContainerInspector(engine, containers, sharesFileSystem());
         this.exits = new ContainerExitWatcher(engine, events, containerInspector);
+        this.signals = new ContainerSignals(engine, events, containerInspector);
         this.health = new HealthWatcher(engine, events,
                 container -> containerInspector.inspect(container).orElseThrow(() -> noSuchContainer(container)));
     }
@@ -344,8 +347,16 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        exits.stop(container, grace);
+    public Optional<StopSignal> stopSignal(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        exits.onStopping(container);
+        return signals.stopSignal(container);
+    }
+
+    @Override
+    public void kill(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        exits.onStopping(container);
+        signals.kill(container);
     }
 
     @Override

@@ -17,6 +17,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.SpecSupport;
+import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.images.PushedImageProvider;
@@ -355,7 +356,26 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
+    public Optional<StopSignal> stopSignal(ContainerRef container) throws ContainerRuntimeException {
+        TaskDirectory directory = directory(container.taskId());
+        if (!(directory.state() instanceof ContainerState.Running)) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> {
+            try {
+                TaskProcesses.sendStopSignal(directory);
+            } catch (IOException | UncheckedIOException e) {
+                throw infrastructureError(directory.path(), e);
+            }
+        });
+    }
+
+    @Override
+    public void kill(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        stop(container, Duration.ZERO);
+    }
+
+    private void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
             processes.stop(container.taskId(), directory, grace);
@@ -367,7 +387,7 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        stop(container, Duration.ZERO);
+        kill(container);
         TaskDirectory directory = directory(container.taskId());
         monitors.remove(container.taskId());
         try {

@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -58,15 +59,29 @@ final class TaskProcesses implements AutoCloseable {
         ContainerState finalState = directory.state();
         if (finalState instanceof ContainerState.Lost) {
             killLeftovers(taskId, directory);
+        } else {
+            // The shim kills only the command's process group. A successor need not wait for the search for others.
+            Thread.ofVirtual().name("task-" + taskId + "-leftovers").start(() -> {
+                try {
+                    killLeftovers(taskId, directory);
+                } catch (IOException | UncheckedIOException | InterruptedException e) {
+                    log.debug("Task {}: leftover processes may run until its removal", taskId, e);
+                }
+            });
         }
         return finalState;
+    }
+
+    static void sendStopSignal(TaskDirectory directory)
+            throws IOException, ContainerRuntimeException, InterruptedException {
+        signal(directory, directory.requirePlan().stopSignal());
     }
 
     /** Sends the task's stop signal, and kills what is left after the grace period. */
     void stop(String taskId, TaskDirectory directory, Duration grace)
             throws IOException, ContainerRuntimeException, InterruptedException {
         if (isRunning(directory) && !grace.isZero()) {
-            signal(directory, directory.requirePlan().stopSignal());
+            sendStopSignal(directory);
             awaitEnd(taskId, directory, grace);
         }
         if (isRunning(directory)) {
@@ -119,7 +134,7 @@ final class TaskProcesses implements AutoCloseable {
         }
     }
 
-    /** Kills the processes that survive when their shim is killed. */
+    /** Kills the processes that remain in the session of a task that has exited. */
     private static void killLeftovers(String taskId, TaskDirectory directory) throws IOException, InterruptedException {
         Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isFromCurrentBoot);
         if (command.isPresent() && !isRunning(directory)) {

@@ -253,7 +253,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         try (EngineConnection connection = new EngineConnection(engine.address());
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             ContainerRef running = start(RUN_UNTIL_STOPPED);
-            runtime.stop(running, LONG_GRACE_PERIOD);
+            stop(running);
             Future<Boolean> restarted = threads.submit(() -> runtime.awaitRestart(running));
             connection.run("restart", TIMEOUT, docker -> docker.restartContainerCmd(running.id()).exec());
             assertThat(restarted).succeedsWithin(TIMEOUT).isEqualTo(true);
@@ -280,7 +280,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                 org.awaitility.Awaitility.await().atMost(TIMEOUT)
                         .until(() -> stateOf(container) instanceof ContainerState.Running);
                 var _ = threads.submit(() -> {
-                    runtime.stop(container, Duration.ZERO);
+                    runtime.kill(container);
                     return true;
                 });
             }

@@ -164,7 +164,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             ContainerRequest request = request("exec sleep 1000", ContainerSpec.newBuilder().setStopSignal(signal));
             ContainerRef container = runtime.prepare(scope, request).container();
             runtime.start(container);
-            runtime.stop(container, LONG_GRACE_PERIOD);
+            stop(container);
             assertThat(stateOf(container)).isInstanceOfSatisfying(ContainerState.Exited.class,
                     exit -> assertThat(exit.code()).isIn(130, 131));
         }
@@ -199,6 +199,15 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
+    void killsChildrenInOtherProcessGroupsAfterAStop() throws Exception {
+        ContainerRef container = start("bash -c 'set -m; sleep 1000 & echo $!'; echo ready; " + RUN_UNTIL_STOPPED);
+        awaitOutput(container, "ready");
+        long leftover = Long.parseLong(runtime.logs(container, 2).getFirst());
+        stop(container);
+        await().atMost(TIMEOUT).until(() -> ProcFiles.startTicks(leftover).isEmpty());
+    }
+
+    @Test
     void aTaskWhoseShimWasKilledIsLostAndKilled() throws Exception {
         ContainerRef container = start("echo $$; " + RUN_UNTIL_STOPPED);
         await().atMost(TIMEOUT).until(() -> !runtime.logs(container, 1).isEmpty());
@@ -223,7 +232,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             Files.writeString(file(container, "command"), identity);
 
             assertThat(stateOf(container)).isInstanceOf(ContainerState.Lost.class);
-            runtime.stop(container, LONG_GRACE_PERIOD);
+            stop(container);
             runtime.remove(container);
             assertThat(other.waitFor(200, TimeUnit.MILLISECONDS)).isFalse();
         } finally {
@@ -256,7 +265,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
                     .containsExactlyInAnyOrder(exited, other);
             assertThat(runtime.await(exited)).isInstanceOfAny(ContainerState.Exited.class, ContainerState.Lost.class);
         }
-        runtime.stop(exited, LONG_GRACE_PERIOD);
+        stop(exited);
         runtime.remove(exited);
         assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container).containsExactly(other);
     }
@@ -286,7 +295,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         Process second = new ProcessBuilder("setsid", "/bin/sh", stateDirectory(scope).resolve("shim.sh").toString(),
                 stateDirectory(scope).resolve(container.taskId()).toString(), "/bin/echo", "twice").start();
         assertThat(second.waitFor()).isZero();
-        runtime.stop(container, LONG_GRACE_PERIOD);
+        stop(container);
         assertThat(runtime.logs(container, 10)).containsOnlyOnce("once").doesNotContain("twice");
     }
 
@@ -377,7 +386,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ExistingContainer prepared = runtime.prepare(scope, request);
         assertThat(prepared.ports()).isEmpty();
         assertThat(runtime.start(prepared.container()).ports()).containsExactly(port);
-        runtime.stop(prepared.container(), LONG_GRACE_PERIOD);
+        stop(prepared.container());
         assertThat(runtime.find(scope, base.taskId()).orElseThrow().ports()).isEmpty();
     }
 

@@ -25,7 +25,7 @@ public final class ExitCode {
     public static final ExitCode TIMED_OUT = new ExitCode(13,
             "The progress deadline passed, and the rollout is paused. For 'service create' and 'scale': no further"
                     + " task started within that time, or the missing tasks will not be restarted. For a job:"
-                    + " its run failed or timed out. For a drain with --wait: no task left the node within that time."
+                    + " its run failed or timed out. For a drain with --wait: no task left the node or was stopping within that time."
                     + " For 'domain move': the service did not become ready for the domain.");
     public static final ExitCode BUG = new ExitCode(70, "An internal error: a bug in Mure.");
     public static final ExitCode WRONG_USAGE = new ExitCode(125,

@@ -37,7 +37,7 @@ public final class LineDisplay implements ProgressDisplay {
         }
         addSlots(snapshot, previous, lines);
         for (String reason : snapshot.waitingFor()) {
-            if (previous == null || !containsReason(reason, previous.waitingFor())) {
+            if (previous == null || !WaitReason.isAmong(reason, previous.waitingFor())) {
                 lines.add("waiting: " + reason);
             }
         }
@@ -70,16 +70,6 @@ public final class LineDisplay implements ProgressDisplay {
                 lastReported.put(slot.id(), slot);
             }
         }
-    }
-
-    /** True if the list contains the reason, ignoring countdowns. */
-    private static boolean containsReason(String reason, List<String> reasons) {
-        for (String other : reasons) {
-            if (WaitReason.of(other).withoutCountdown().equals(WaitReason.of(reason).withoutCountdown())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** True if the estimate is the first one, or much longer than the previous one. */

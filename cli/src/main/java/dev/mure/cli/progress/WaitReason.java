@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tokens the message, split at spaces
  */
-record WaitReason(List<String> tokens) {
+public record WaitReason(List<String> tokens) {
     private static final String PUNCTUATION = ",.;:)";
 
-    WaitReason {
+    public WaitReason {
         tokens = List.copyOf(tokens);
     }
 
@@ -29,6 +29,16 @@ record WaitReason(List<String> tokens) {
         }
         tokens.add(text.substring(from));
         return new WaitReason(tokens);
+    }
+
+    /** True if the list contains the reason, ignoring countdowns. */
+    public static boolean isAmong(String reason, List<String> reasons) {
+        for (String other : reasons) {
+            if (of(other).withoutCountdown().equals(of(reason).withoutCountdown())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the message without its countdown, which identifies the reason while only time passes. */

@@ -72,13 +72,23 @@ public final class OutcomeRule {
         } else {
             observed.clearConvergedClockMillis();
         }
-        if (CurrentRollout.isInProgress(service) || (SlotCounts.isJob(progress) && service.getRunningTasks() > 0)) {
-            // A rollout has its own progress deadline, and none applies to a running job.
+        if (CurrentRollout.isInProgress(service) || (SlotCounts.isJob(progress) && service.getRunningTasks() > 0)
+                || awaitedKillMillis() > 0) {
+            // A rollout has its own progress deadline, and none applies to a running job or to an old task's work.
             observed.clearMaxConverged().clearProgressClockMillis();
         } else if (!before.hasProgressClockMillis() || converged > before.getMaxConverged()) {
             observed.setMaxConverged(converged).setProgressClockMillis(nowMillis);
         }
         return observed.build();
+    }
+
+    /** Returns the time until which a task may wait for an old task to stop; 0 if none does. */
+    private long awaitedKillMillis() {
+        long latest = 0;
+        for (TaskView view : progress.getTasksList()) {
+            latest = Math.max(latest, view.getAwaitedKillClockMillis());
+        }
+        return latest > nowMillis ? latest : 0;
     }
 
     private long latestStartMillis() {
@@ -201,7 +211,7 @@ public final class OutcomeRule {
                     "service not stable: " + count + ", the others will not be restarted");
         }
         if (!observed.hasProgressClockMillis()) {
-            return pendingUntil(0);
+            return pendingUntil(awaitedKillMillis());
         }
         long limit = millis(service.getSpec().getUpdate().getProgressDeadline(), DEFAULT_PROGRESS_DEADLINE_MILLIS);
         long deadline = observed.getProgressClockMillis() + limit;

@@ -62,7 +62,8 @@ import java.util.stream.Stream;
  * {@code image desired/observed} per task, oldest first.
  *
  * <p>Tasks with an image named {@code bad…} cannot be prepared, with {@code crash…} fail at startup, and with
- * {@code hang…} stay STARTING forever; all others run.
+ * {@code hang…} stay STARTING forever; all others run. Once started, a task with {@code …busy…} stops only when the
+ * test reports that.
  */
 public final class Scenario {
 

@@ -127,7 +127,8 @@ final class ScenarioNodes {
                 || (HeldStops.isHeld(leader.state(), task) && hasShutdownDelay(task))) {
             return Optional.empty();
         } else if (!TaskStates.isDesired(task)) {
-            return Optional.of(TaskState.TASK_STATE_SHUTDOWN);
+            boolean isBusy = image.contains("busy") && TaskStates.isBefore(TaskState.TASK_STATE_READY, observed);
+            return isBusy ? Optional.empty() : Optional.of(TaskState.TASK_STATE_SHUTDOWN);
         } else if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
         } else if (observed == TaskState.TASK_STATE_READY

@@ -252,7 +252,14 @@ final class Invariants {
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         CurrentSpec current = new CurrentSpec(after, service);
-        if (!redundant) {
+        boolean wasWaiting = !TaskStates.hasStarted(task)
+                && after.task(old.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
+        if (wasWaiting && !redundant) {
+            // It served nothing, so its successor need not be prepared.
+            assertThat(remaining).as("successor of " + Trace.task(task)).isNotEmpty();
+            assertThat(!current.isUpToDate(task) || Eviction.isDue(after, old))
+                    .as("reason to cancel " + Trace.task(task)).isTrue();
+        } else if (!redundant) {
             assertThat(remaining).as("successor of " + Trace.task(task))
                     .anyMatch(other -> TaskStates.isRunning(other)
                             || SimulatedVolumes.isWaitingForDataNode(after, other, task)

@@ -63,7 +63,7 @@ final class RolloutInvariants {
                 && previous.getStartedClockMillis() == rollout.getStartedClockMillis();
         if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()
                 && !returnsToItsShareStage(previous, rollout)) {
-            checkDeadlineReset(after, previous, rollout);
+            checkDeadlineReset(before, after, previous, rollout);
         }
     }
 
@@ -104,7 +104,7 @@ final class RolloutInvariants {
     /**
      * I16, I18: a slot takes a lane only while the rollout is in progress, a lane is free, and the stage allows it. A
      * slot is exempt if an earlier, discarded rollout already started its new task alongside the predecessor, because
-     * it is only being completed.
+     * it is only being completed. A new rollout likewise takes over a slot that is between two tasks.
      */
     private static void checkSlotStarts(ClusterState before, ClusterState after, Service service, Rollout previous,
             Rollout rollout) {
@@ -119,6 +119,8 @@ final class RolloutInvariants {
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .filter(slot -> !inProgress.contains(slot))
+                .filter(slot -> previous.getToRevision() == rollout.getToRevision()
+                        || !isBetweenTasks(before, new SlotId(service.getId(), slot)))
                 .filter(slot -> Slot.of(before, new SlotId(service.getId(), slot))
                         .tasks()
                         .stream()
@@ -148,6 +150,12 @@ final class RolloutInvariants {
         stageLimit(rollout, size).ifPresent(
                 limit -> assertThat(startedSlots).as("slots started, including " + newlyStarted)
                         .isLessThanOrEqualTo(limit));
+    }
+
+    private static boolean isBetweenTasks(ClusterState state, SlotId id) {
+        Slot slot = Slot.of(state, id);
+        return !slot.hasNoStoppingTasks(state)
+                && slot.desiredTasks().stream().noneMatch(task -> EffectiveTaskState.isRunning(state, task));
     }
 
     /** Returns the number of slots that may be started before the rollout has to pause. */
@@ -243,8 +251,11 @@ final class RolloutInvariants {
                 .isPresent();
     }
 
-    /** I15: the progress deadline is reset only by progress, by the move of a volume, by a task that runs on probation, or when a canary wait or share stage ends. */
-    private static void checkDeadlineReset(ClusterState after, Rollout previous, Rollout rollout) {
+    /**
+     * I15: the progress deadline is reset only by progress, by the move of a volume, by a task that runs on probation,
+     * by the wait for an old task, or when a canary wait or share stage ends.
+     */
+    private static void checkDeadlineReset(ClusterState before, ClusterState after, Rollout previous, Rollout rollout) {
         long deadline = rollout.getProgressDeadlineClockMillis();
         if (deadline == 0) {
             return;
@@ -267,7 +278,10 @@ final class RolloutInvariants {
                 .mapToLong(task -> task.getStatus().getRunningClockMillis()
                         + monitorMillis(rollout.getPolicy()) - after.clockMillis())
                 .max().orElse(0);
-        assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove || probationLeft > 0)
+        boolean waitsForStop =
+                waitsForStop(before, rollout.getServiceId()) || waitsForStop(after, rollout.getServiceId());
+        long waitLeft = Math.max(probationLeft, waitsForStop ? 30_000 : 0);
+        assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove || waitLeft > 0)
                 .as("the deadline moves without progress")
                 .isTrue();
         UpdateConfig policy = rollout.getPolicy();
@@ -280,13 +294,23 @@ final class RolloutInvariants {
                 : Math.min(5_000, monitorMillis(policy));
         assertThat(deadline - after.clockMillis()).as("time until the deadline")
                 .isLessThanOrEqualTo(
-                        limit + Math.max(Math.max(firstBatchWait, probationLeft), Durations.toMillis(policy.getDelay()))
+                        limit + Math.max(Math.max(firstBatchWait, waitLeft), Durations.toMillis(policy.getDelay()))
                                 + after.service(rollout.getServiceId()).map(RolloutInvariants::drainMillis).orElse(0L));
     }
 
     /** Services with a domain have a drain period of 30 s by default. */
     private static long drainMillis(Service service) {
         return ShutdownDelay.millis(service) + (service.getEndpoint().getDomainsCount() > 0 ? 30_000 : 0);
+    }
+
+    /** True if a task has yet to start, while a process of its service or of a removed one is being stopped. */
+    private static boolean waitsForStop(ClusterState state, String serviceId) {
+        return state.tasksOfService(serviceId).stream()
+                .anyMatch(task -> TaskStates.isDesired(task) && !TaskStates.hasStarted(task))
+                && state.services().stream().filter(owner -> owner.getRemoved() || owner.getId().equals(serviceId))
+                        .flatMap(owner -> state.tasksOfService(owner.getId()).stream())
+                        .anyMatch(task -> !TaskStates.isDesired(task) && TaskStates.hasStarted(task)
+                                && !EffectiveTaskState.isReleased(state, task));
     }
 
     private static long monitorMillis(UpdateConfig policy) {

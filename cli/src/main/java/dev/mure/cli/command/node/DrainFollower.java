@@ -6,6 +6,7 @@ import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.RedrawnLines;
+import dev.mure.cli.progress.WaitReason;
 import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ExplainRequest;
@@ -32,6 +33,8 @@ final class DrainFollower {
     /** Same as the time for which a new service may make no progress. */
     private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(10);
     private static final String DRAIN_CAUSE = "node-draining";
+    /** Reported while the drain waits for a task that is within its grace period, which counts as progress. */
+    private static final String SLOW_STOP_CAUSE = "slow-stop";
 
     private final Invocation invocation;
     private final String name;
@@ -68,23 +71,33 @@ final class DrainFollower {
 
     private ExitCode watch() {
         int lastRemaining = -1;
-        long lastProgressNanos = now();
+        long lastChangeNanos = now();
+        long lastProgressNanos = lastChangeNanos;
         while (true) {
             requireDrained();
             int remaining = countTasks(invocation, id);
             total = Math.max(total, remaining);
             if (remaining != lastRemaining) {
                 lastRemaining = remaining;
-                lastProgressNanos = now();
+                lastChangeNanos = now();
+                lastProgressNanos = lastChangeNanos;
             }
-            long stalledNanos = now() - lastProgressNanos;
-            List<String> reasons =
-                    remaining > 0 && stalledNanos >= EXPLAIN_AFTER.toNanos() ? blockingReasons() : List.of();
+            List<String> reasons = new ArrayList<>();
+            if (remaining > 0 && now() - lastChangeNanos >= EXPLAIN_AFTER.toNanos()) {
+                for (Explanation explanation : explain()) {
+                    if (explanation.getCause().equals(DRAIN_CAUSE)) {
+                        reasons.addAll(explanation.getDetailsList());
+                    } else if (explanation.getCause().equals(SLOW_STOP_CAUSE)) {
+                        reasons.addAll(explanation.getDetailsList());
+                        lastProgressNanos = now();
+                    }
+                }
+            }
             show("overall progress: " + (total - remaining) + " out of " + total + " tasks have left", reasons);
             if (remaining == 0) {
                 return ExitCode.OK;
             }
-            if (stalledNanos > PROGRESS_TIMEOUT.toNanos()) {
+            if (now() - lastProgressNanos > PROGRESS_TIMEOUT.toNanos()) {
                 throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not empty: " + remaining
                         + (remaining == 1 ? " task is" : " tasks are") + " still there, without progress for "
                         + GoDuration.format(PROGRESS_TIMEOUT) + "; see 'mure explain " + name + "'");
@@ -119,18 +132,12 @@ final class DrainFollower {
         return tasks;
     }
 
-    private List<String> blockingReasons() {
+    private List<Explanation> explain() {
         try {
-            List<String> lines = new ArrayList<>();
-            for (Explanation explanation : invocation.client()
+            return invocation.client()
                     .call(ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build(),
                             ExplainResponse.getDefaultInstance())
-                    .getExplanationsList()) {
-                if (explanation.getCause().equals(DRAIN_CAUSE)) {
-                    lines.addAll(explanation.getDetailsList());
-                }
-            }
-            return lines;
+                    .getExplanationsList();
         } catch (ControlApiException e) {
             if (e.code() == Code.UNIMPLEMENTED) {
                 // The manager runs an older version.
@@ -153,7 +160,7 @@ final class DrainFollower {
         }
         PrintStream out = invocation.out();
         for (String line : lines) {
-            if (!shownLines.contains(line)) {
+            if (!WaitReason.isAmong(line, shownLines)) {
                 out.append(line).append('\n');
             }
         }

@@ -76,7 +76,8 @@ public enum PolicyFlags {
                         "Time for a new task to become healthy, including min-healthy, before it counts as failed."
                                 + defaultNote("5m, also for 0s")),
                 flag("progress-deadline", "DURATION",
-                        "If no slot becomes healthy within this time, " + subject + " stops. Delays are not counted."
+                        "If no slot becomes healthy within this time, " + subject
+                                + " stops. Delays and waits for old tasks are not counted."
                                 + defaultNote("10m, also for 0s")));
     }
 

@@ -15,6 +15,7 @@ import dev.mure.v1.NodeView;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateNodeResponse;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +84,23 @@ class DrainFollowerTest extends TestWithManager {
                 waiting: redis.1: update-parallelism allows no further task of its service to stop
                 """,
                 "mure: node h1 is not empty: 1 task is still there, without progress for 10m0s; see 'mure explain h1'\n"));
+    }
+
+    @Test
+    void waitsBeyondItsTimeoutForATaskWithinItsGracePeriod() {
+        for (String remaining : List.of("29m50s", "29m49s")) {
+            manager.respond("Explain", ExplainResponse.newBuilder().addExplanations(Explanation.newBuilder()
+                    .setCause("slow-stop").addDetails("redis.1.t1 on h1 is killed in " + remaining)).build());
+        }
+        int pollsInElevenMinutes = 11 * 60 * 2;
+        for (int i = 0; i < pollsInElevenMinutes; i++) {
+            stubRunningTasks(1);
+        }
+        stubRunningTasks(0);
+
+        CliRun run = drain();
+        assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(run.out()).containsOnlyOnce("waiting: redis.1.t1 on h1 is killed in");
     }
 
     @Test

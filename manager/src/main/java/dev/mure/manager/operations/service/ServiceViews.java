@@ -12,11 +12,13 @@ import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.domain.DomainText;
@@ -46,10 +48,12 @@ public final class ServiceViews {
 
     private final ClusterState state;
     private final TaskProblem problems;
+    private final StopWaits stopWaits;
 
     public ServiceViews(ClusterState state) {
         this.state = state;
         this.problems = new TaskProblem(state);
+        this.stopWaits = new StopWaits(state);
     }
 
     /** Returns the spec as a client would send it. */
@@ -198,6 +202,7 @@ public final class ServiceViews {
                 .setGlobal(service.filter(Service::hasGlobal).isPresent())
                 .setTrouble(problems.describe(task))
                 .setLost(EffectiveTaskState.isLost(state, task))
+                .setAwaitedKillClockMillis(stopWaits.awaitedBy(task).map(TaskStop::killAtMillis).orElse(0L))
                 .setCell(cell)
                 .setJobRun(service.filter(Service::hasJob)
                         .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()) + task.getScheduledRun())

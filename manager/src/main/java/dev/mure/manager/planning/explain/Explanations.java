@@ -42,6 +42,7 @@ public final class Explanations {
     private final DomainCauses domainCauses;
     private final BackupCauses backupCauses;
     private final PiledReplicas piledReplicas;
+    private final SlowStops slowStops;
 
     /**
      * Creates the explanations for one snapshot of the state.
@@ -64,6 +65,7 @@ public final class Explanations {
         this.domainCauses = new DomainCauses(state, nowMillis);
         this.backupCauses = new BackupCauses(state, nowMillis);
         this.piledReplicas = new PiledReplicas(state, nowMillis);
+        this.slowStops = new SlowStops(state, nowMillis);
     }
 
     /**
@@ -143,6 +145,9 @@ public final class Explanations {
             endpointCauses(service).stream().filter(cause -> cause.affects(node))
                     .forEach(cause -> findings.add(Finding.of(service, cause)));
         }
+        if (node.getAvailability() == Node.Availability.DRAIN) {
+            findings.addAll(findSlowStops(node));
+        }
         state.tasksOnNode(node.getId())
                 .stream()
                 .filter(TaskStates::isDesired)
@@ -152,9 +157,25 @@ public final class Explanations {
         return render(findings);
     }
 
+    /** Includes stops on other nodes, because they use the disruption budget that the node's tasks wait for. */
+    private List<Finding> findSlowStops(Node node) {
+        return state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupiesNode).map(Task::getServiceId)
+                .distinct().flatMap(id -> findSlowStop(id).stream()).toList();
+    }
+
+    private Optional<Finding> findSlowStop(String serviceId) {
+        return state.service(serviceId)
+                .flatMap(service -> slowStops.of(service).map(cause -> Finding.of(service, cause)));
+    }
+
     /** Explains the slot that the task belongs to, because an older task of the slot is only history. */
     public List<Explanation> of(Task task) {
-        return render(find(slotOf(task)).stream().toList());
+        Slot slot = slotOf(task);
+        List<Finding> findings = new ArrayList<>(find(slot).stream().toList());
+        if (!slot.hasNoStoppingTasks(state)) {
+            findSlowStop(task.getServiceId()).ifPresent(findings::add);
+        }
+        return render(findings);
     }
 
     private List<Explanation> render(List<Finding> findings) {
@@ -214,6 +235,7 @@ public final class Explanations {
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         new BindCauses(state).leftBehind(service, nowMillis)
                 .ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        findSlowStop(service.getId()).ifPresent(findings::add);
         piledReplicas.of(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         HealthCheckCauses.redirectedProbe(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         OutdatedFiles.of(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));

@@ -35,6 +35,8 @@ public enum ProblemKind {
     DISK_FULL, START_SLOW, NOT_LISTENING,
     // A task runs.
     PROBE_REDIRECTED, FILE_OUTDATED, REPLICAS_NOT_SPREAD, DIRECTORY_LEFT_BEHIND,
+    // A task is stopping.
+    SLOW_STOP,
     // A task terminated.
     OUT_OF_MEMORY, PROGRAM_KILLED, UNHEALTHY, PROGRAM_ENDED, TASK_FAILED, NOT_RESTARTED, RECURRING_FAILURES,
     // Problems of a job's run.

@@ -110,7 +110,8 @@ public final class RolloutViews {
         if (RolloutStates.isInProgress(rollout)) {
             Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, timing, slots)),
                     monitoring(service, rollout, slots),
-                    progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
+                    progressDeadline(rollout, slots)).flatMap(Optional::stream).map(WaitEntry::new)
+                    .forEach(entries::add);
         }
         FailingDomains.hotfixHint(state, service)
                 .ifPresent(hint -> entries.add(new WaitEntry(new WaitCondition(Gate.CANARY, hint))));
@@ -185,10 +186,11 @@ public final class RolloutViews {
                 : Optional.empty();
     }
 
-    private Optional<WaitCondition> progressDeadline(Rollout rollout) {
+    private Optional<WaitCondition> progressDeadline(Rollout rollout, List<SlotView> slots) {
         long until = rollout.getProgressDeadlineClockMillis();
         return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS && rollout.getCanaryUntilClockMillis() == 0
                 && rollout.getWatchUntilClockMillis() <= nowMillis
+                && slots.stream().allMatch(slot -> slot.timeline().awaitedStop().isEmpty())
                         ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
                                 .withSuffix(" for a slot to become healthy"))
                         : Optional.empty();

@@ -46,7 +46,8 @@ record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotP
         boolean dirty = desired.isEmpty()
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : desired.stream().anyMatch(task -> !target.isUpToDate(task));
-        SlotTimeline timeline = timing.timelineOf(progress.orElse(SlotProgress.getDefaultInstance()), newTask);
+        SlotTimeline timeline = timing.timelineOf(
+                progress.orElseGet(() -> SlotProgress.newBuilder().setSlot(slot.number()).build()), newTask);
         return new SlotView(slot, newTask, dirty, progress, timeline, nowMillis);
     }
 
@@ -94,8 +95,9 @@ record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotP
         return entry.getStartedClockMillis() > 0;
     }
 
-    /** True if the new task has no node, so that its start time is unpredictable. */
+    /** True if the new task has no node or waits for a slow stop, so that its start time is unpredictable. */
     boolean isStuck() {
-        return isInProgress() && newTask.filter(EffectiveTaskState::isUnassigned).isPresent();
+        return isInProgress() && (newTask.filter(EffectiveTaskState::isUnassigned).isPresent()
+                || timeline.awaitedStop().filter(stop -> stop.isSlow(nowMillis)).isPresent());
     }
 }

@@ -30,12 +30,14 @@ final class WaitText {
     private final long nowMillis;
     private final TaskProblem taskProblems;
     private final DelayedStops delays;
+    private final SlowStops slowStops;
 
     WaitText(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.taskProblems = new TaskProblem(state);
         this.delays = new DelayedStops(state);
+        this.slowStops = new SlowStops(state, nowMillis);
     }
 
     /** Returns the slot's wait condition; empty if the slot is not waiting. */
@@ -43,7 +45,7 @@ final class WaitText {
         Optional<WaitCondition> waiting = slot.isInProgress()
                 ? Optional.of(inProgress(slot).withSuffix(deadlineSuffix(slot)))
                 : retry(slot).or(() -> crashLoop(slot)).or(() -> notRestarted(slot.slot()))
-                        .or(() -> shutdownDelay(slot.slot()));
+                        .or(() -> stopping(slot));
         return waiting.map(condition -> condition.forSlot(SlotName.of(state, slot.slot().tasks().getLast())));
     }
 
@@ -59,8 +61,9 @@ final class WaitText {
         String onNode = " on " + nodeName(task.getNodeId());
         String reason = task.getStatus().getError().isEmpty() ? "" : ": " + task.getStatus().getError();
         return switch (slot.timeline().phase()) {
-            case SCHEDULING -> new WaitCondition(Gate.NODE, "waits for a node" + reason);
+            case SCHEDULING -> new WaitCondition(Gate.NODE, "waits for a node" + reason).withSuffix(killSuffix(slot));
             case PREPARING -> new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
+            case STOPPING -> stopping(slot).orElseThrow();
             case PREPARED -> prepared(slot, task, onNode);
             case STARTING -> starting(task, onNode);
             case MIN_HEALTHY -> running(slot, onNode, "min-healthy");
@@ -72,7 +75,7 @@ final class WaitText {
     }
 
     private WaitCondition prepared(SlotView slot, Task task, String onNode) {
-        return crashLoop(slot).or(() -> shutdownDelay(slot.slot()))
+        return crashLoop(slot)
                 .or(() -> taskProblems.dataWaitReason(task)
                         .or(() -> oldTaskWait(slot.slot(), task))
                         .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other)))
@@ -91,6 +94,15 @@ final class WaitText {
     private WaitCondition running(SlotView slot, String onNode, String wait) {
         return WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", " + wait, slot.timeline().phaseEndsAt(),
                 nowMillis);
+    }
+
+    private Optional<WaitCondition> stopping(SlotView slot) {
+        return shutdownDelay(slot.slot()).map(delay -> delay.withSuffix(killSuffix(slot)))
+                .or(() -> slot.timeline().awaitedStop().map(slowStops::waitFor));
+    }
+
+    private String killSuffix(SlotView slot) {
+        return slot.timeline().awaitedStop().map(stop -> "; " + slowStops.describe(stop)).orElse("");
     }
 
     private Optional<WaitCondition> shutdownDelay(Slot slot) {
@@ -168,6 +180,7 @@ final class WaitText {
     private String deadlineSuffix(SlotView slot) {
         return slot.progress().map(SlotProgress::getDeadlineClockMillis)
                 .filter(at -> at > 0 && at - nowMillis <= DEADLINE_WARNING_MILLIS)
+                .filter(_ -> slot.timeline().awaitedStop().isEmpty())
                 .map(at -> " (start-deadline: " + GoDuration.formatRemaining(at - nowMillis) + " left)")
                 .orElse("");
     }

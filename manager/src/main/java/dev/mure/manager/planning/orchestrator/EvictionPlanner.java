@@ -274,8 +274,7 @@ final class EvictionPlanner implements Planner {
         }
 
         private boolean isPreparedOnWrongNode(Task task) {
-            return task.getDesired().getState() == TaskState.TASK_STATE_READY
-                    && EffectiveTaskState.holdsSlot(state, task) && Eviction.isDue(state, task);
+            return EffectiveTaskState.waitsToStart(state, task) && Eviction.isDue(state, task);
         }
 
         /**

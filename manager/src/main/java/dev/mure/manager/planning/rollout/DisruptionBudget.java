@@ -8,7 +8,6 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
@@ -41,6 +40,7 @@ public final class DisruptionBudget {
     private final Optional<Rollout> rollout;
     private final UpdateConfig policy;
     private final List<Slot> slots;
+    private final StopWaits stopWaits;
     private final int total;
     private final long nowMillis;
 
@@ -64,6 +64,7 @@ public final class DisruptionBudget {
         this.rollout = state.rollout(service.getId());
         this.policy = rollout.filter(RolloutStates::isInProgress).map(Rollout::getPolicy).orElse(service.getUpdate());
         this.slots = slots;
+        this.stopWaits = new StopWaits(state);
         this.total = slots.size() + quietSlots;
         this.nowMillis = nowMillis;
     }
@@ -133,14 +134,12 @@ public final class DisruptionBudget {
                 || RestartDelay.endMillis(state, task) > nowMillis);
     }
 
-    /** The deadline counts from the slot's last status update, or from the end of a shutdown delay. */
+    /** The deadline counts from the slot's last status update, or from the end of its wait for an old task. */
     private long recoveryDeadlineMillis(Slot slot) {
         return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
     }
 
     private long lastActiveMillis(Task task) {
-        long statusMillis = task.getStatus().getClockMillis();
-        long delay = task.hasLeaving() && EffectiveTaskState.isRunning(state, task) ? ShutdownDelay.millis(service) : 0;
-        return delay == 0 ? statusMillis : Math.max(statusMillis, task.getLeaving().getClockMillis() + delay);
+        return Math.max(task.getStatus().getClockMillis(), stopWaits.endMillis(task));
     }
 }

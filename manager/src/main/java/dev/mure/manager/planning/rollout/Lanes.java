@@ -38,7 +38,7 @@ final class Lanes {
         int occupied = 0;
         long nextFreeAt = Long.MAX_VALUE;
         for (SlotTransition transition : transitions) {
-            long freeAt = timelineOf(transition).delayEndsAt();
+            long freeAt = progress.timelineOf(transition, timing).delayEndsAt();
             if (nowMillis < freeAt) {
                 occupied++;
                 nextFreeAt = Math.min(nextFreeAt, freeAt);
@@ -66,18 +66,13 @@ final class Lanes {
     private int lanesHeldByFirstBatch() {
         int held = 0;
         for (SlotTransition transition : transitions) {
-            SlotTimeline timeline = timelineOf(transition);
+            SlotTimeline timeline = progress.timelineOf(transition, timing);
             if (timeline.delayEndsAt() <= nowMillis && timeline.phase() == SlotPhase.HOLDING_LANE) {
                 held++;
                 wakeAt.accept(timeline.phaseEndsAt());
             }
         }
         return held;
-    }
-
-    private SlotTimeline timelineOf(SlotTransition transition) {
-        return timing.timelineOf(progress.find(transition.number()).orElseGet(SlotProgress::newBuilder),
-                transition.successor());
     }
 
     /** Returns the slots whose tasks are prepared before they get a lane, so that they can begin with the swap. */

@@ -60,6 +60,12 @@ final class RolloutDraft {
         return Optional.ofNullable(slots.get(slot));
     }
 
+    SlotTimeline timelineOf(SlotTransition transition, SlotTimeline.Rules timing) {
+        int slot = transition.number();
+        return timing.timelineOf(find(slot).orElseGet(() -> SlotProgress.newBuilder().setSlot(slot)),
+                transition.successor());
+    }
+
     /** True if the slot has been given a lane. */
     boolean started(int slot) {
         SlotProgress.Builder existing = slots.get(slot);
@@ -94,6 +100,12 @@ final class RolloutDraft {
                 slot.setDeadlineClockMillis(deadlineMillis);
             }
         }
+    }
+
+    /** Moves the start deadline of a slot in progress to a later time, unless it is suspended. */
+    void extendDeadline(int slot, long deadlineMillis) {
+        find(slot).filter(entry -> isInProgress(slot) && entry.getDeadlineClockMillis() != 0).ifPresent(
+                entry -> entry.setDeadlineClockMillis(Math.max(entry.getDeadlineClockMillis(), deadlineMillis)));
     }
 
     /**

@@ -95,7 +95,7 @@ final class RolloutRound {
                         && swaps.dataWaitReason(transition).isEmpty())
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
-        progress.suspendDeadlines(updatable, nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
+        progress.suspendDeadlines(updatable, policy.startDeadline(nowMillis));
         adoptOverlappingSlots();
         if (progress.nextStage(policy).isPresent()) {
             // A scale-up before a stage adds slots that have to be updated.

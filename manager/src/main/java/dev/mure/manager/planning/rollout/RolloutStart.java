@@ -34,17 +34,26 @@ final class RolloutStart {
     /**
      * Builds the rollout of all dirty slots to the service's current revision; empty if there is nothing to do. A slot
      * that the replaced rollout left in the middle of a swap, with no running task, is in progress from the start. It
-     * occupies a lane, so that the parallelism limit holds across updates.
+     * occupies a lane, so that the parallelism limit holds across updates. So is a slot in which a drain or a restart is
+     * about to start the abandoned release.
      */
     static Optional<Rollout> forUpdate(ClusterState state, Service service, List<SlotTransition> transitions,
             Optional<Rollout> replaced, long nowMillis) {
+        long abandoned = replaced.filter(RolloutStates::isUnfinishedUpdate).map(Rollout::getToRevision).orElse(0L);
+        return forUpdate(state, service, transitions, replaced, abandoned, nowMillis);
+    }
+
+    /** @param abandoned the revision that is superseded or rolled back; 0 if there is none */
+    private static Optional<Rollout> forUpdate(ClusterState state, Service service, List<SlotTransition> transitions,
+            Optional<Rollout> replaced, long abandoned, long nowMillis) {
         Set<Integer> inProgress = replaced.stream()
                 .flatMap(rollout -> rollout.getSlotsList().stream())
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .collect(Collectors.toSet());
         List<SlotTransition> remaining = transitions.stream()
-                .filter(transition -> inProgress.contains(transition.number()) && !transition.isRunning()).toList();
+                .filter(transition -> inProgress.contains(transition.number()) || transition.isAboutToStart(abandoned))
+                .filter(transition -> !transition.isRunning()).toList();
         List<SlotTransition> toUpdate = transitions.stream()
                 .filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
         UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), transitions.size());
@@ -93,7 +102,7 @@ final class RolloutStart {
         UpdatePolicy policy = UpdatePolicy.of(service, service.getRollback(), transitions.size());
         Optional<Rollout> started =
                 forUpdate(state, rolledBack.toBuilder().setUpdate(service.getRollback()).build(), transitions,
-                        replaced, nowMillis);
+                        replaced, service.getRevision(), nowMillis);
         Rollout.Builder rollout = started.map(Rollout::toBuilder)
                 .orElseGet(() -> initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
                         .setStartedAt(StateTime.wallTime(state, nowMillis))

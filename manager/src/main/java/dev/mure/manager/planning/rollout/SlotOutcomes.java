@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -18,7 +19,10 @@ import java.util.Optional;
  */
 final class SlotOutcomes {
 
-    private final ClusterState state;
+    /** A stop that takes less is not worth writing the rollout again. */
+    private static final long QUICK_STOP_MILLIS = 1_000;
+    private static final long EXTENSION_MILLIS = 30_000;
+
     private final Service service;
     private final UpdatePolicy policy;
     private final SlotTimeline.Rules timing;
@@ -26,7 +30,6 @@ final class SlotOutcomes {
     private final long nowMillis;
 
     SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, SlotTimeline.Rules timing, long nowMillis) {
-        this.state = state;
         this.service = service;
         this.policy = policy;
         this.timing = timing;
@@ -66,6 +69,8 @@ final class SlotOutcomes {
             }
         }
         Optional<SlotProgress.Builder> slot = progress.find(transition.number());
+        progress.timelineOf(transition, timing).awaitedStop()
+                .ifPresent(stop -> extendDeadlines(stop, transition.number(), progress, plan));
         if (slot.isPresent() && progress.isInProgress(transition.number())) {
             settleIfDone(transition, slot.get(), progress, plan);
             if (isDeadlineRunning(transition, slot.get())) {
@@ -81,6 +86,23 @@ final class SlotOutcomes {
         }
         slot.ifPresent(entry -> cancelIfGivenUp(transition, entry, plan));
         return firstFailed;
+    }
+
+    /**
+     * Counts the wait for an old task as progress. The deadlines move in short steps rather than to the time of the
+     * kill, so they run again soon after the wait, however it ends. All slots step at the same times, in one write.
+     */
+    private void extendDeadlines(TaskStop stop, int number, RolloutDraft progress, Plan.Builder plan) {
+        long quickUntil = Math.min(stop.sinceMillis() + QUICK_STOP_MILLIS,
+                progress.rollout().getProgressDeadlineClockMillis());
+        if (nowMillis < quickUntil) {
+            plan.wakeAt(TimerKey.service(service.getId()), quickUntil);
+            return;
+        }
+        long until = Math.min(stop.killAtMillis(), (nowMillis / EXTENSION_MILLIS + 1) * EXTENSION_MILLIS);
+        plan.wakeAt(TimerKey.service(service.getId()), until);
+        progress.recordWaitUntil(until, policy);
+        progress.extendDeadline(number, policy.startDeadline(until));
     }
 
     private void endProbationIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,

@@ -8,8 +8,10 @@ public enum SlotPhase {
     SCHEDULING,
     /** Waits for the image and the container. */
     PREPARING,
-    /** Waits until the new task may start: for the disruption budget, the old task, its data or a restart delay. */
+    /** Waits until the new task may start: for the disruption budget, its data or a restart delay. */
     PREPARED,
+    /** Waits for an old task that is within its shutdown delay, drain period or grace period. */
+    STOPPING,
     /** Waits for the new task to start, and to pass its health check. */
     STARTING,
     /** Waits until the new task has run for the min-healthy time. */

@@ -6,7 +6,6 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
@@ -55,7 +54,7 @@ final class SlotSwaps {
 
     /**
      * Starts the slot and creates its new task, unless one exists. Old tasks that are not serving are shut down
-     * immediately.
+     * immediately, so one that waits for its predecessor never starts.
      */
     void start(SlotTransition transition) {
         SlotProgress.Builder slot =
@@ -65,7 +64,7 @@ final class SlotSwaps {
             createTask(transition);
         }
         for (Task old : transition.oldTasks()) {
-            if (!EffectiveTaskState.mayBeRunning(state, old)) {
+            if (!transition.serving().contains(old)) {
                 plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
@@ -174,7 +173,7 @@ final class SlotSwaps {
         }
         boolean stopsRunningTask = false;
         for (Task old : transition.oldTasks()) {
-            if (!TaskStates.isTerminal(old) && (shouldSwap || !EffectiveTaskState.mayBeRunning(state, old))) {
+            if (!TaskStates.isTerminal(old) && (shouldSwap || !transition.serving().contains(old))) {
                 plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
                 stopsRunningTask |= TaskStates.isRunning(old);
             }

@@ -1,6 +1,9 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.task.SlotId;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
@@ -27,6 +30,7 @@ public final class SlotTimeline {
         private final Rollout rollout;
         private final FirstBatch firstBatch;
         private final Probation probation;
+        private final StopWaits stopWaits;
         private final long delayMillis;
         private final long nowMillis;
 
@@ -35,11 +39,12 @@ public final class SlotTimeline {
             this.rollout = rollout;
             this.firstBatch = new FirstBatch(rollout);
             this.probation = new Probation(state, service, rollout);
+            this.stopWaits = new StopWaits(state);
             this.delayMillis = StateTime.millis(rollout.getPolicy().getDelay());
             this.nowMillis = nowMillis;
         }
 
-        /** @param progress the default instance if the rollout has recorded nothing for the slot */
+        /** @param progress only its number if the rollout has recorded nothing for the slot */
         public SlotTimeline timelineOf(SlotProgressOrBuilder progress, Optional<Task> newTask) {
             return new SlotTimeline(this, progress, newTask);
         }
@@ -93,7 +98,22 @@ public final class SlotTimeline {
         if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return SlotPhase.PREPARING;
         }
-        return observed == TaskState.TASK_STATE_READY ? SlotPhase.PREPARED : SlotPhase.STARTING;
+        if (observed != TaskState.TASK_STATE_READY) {
+            return SlotPhase.STARTING;
+        }
+        return awaitedStop().isPresent() ? SlotPhase.STOPPING : SlotPhase.PREPARED;
+    }
+
+    /**
+     * Returns the stop that keeps the slot from advancing. A slot that is not in progress counts only while it is out of
+     * service, as in a drain, because it then uses the rollout's disruption budget.
+     */
+    public Optional<TaskStop> awaitedStop() {
+        Slot slot = Slot.of(rules.state, new SlotId(rules.rollout.getServiceId(), progress.getSlot()));
+        boolean inProgress = progress.getStartedClockMillis() > 0 && progress.getSettledClockMillis() == 0;
+        return inProgress || slot.desiredTasks().stream().noneMatch(TaskStates::isRunning)
+                ? rules.stopWaits.of(slot, rules.nowMillis)
+                : Optional.empty();
     }
 
     private SlotPhase runningPhase() {
@@ -114,9 +134,10 @@ public final class SlotTimeline {
         return laneFreeAt() > delayEndsAt() ? SlotPhase.HOLDING_LANE : SlotPhase.DELAY;
     }
 
-    /** Returns the time at which the phase ends, or {@link #UNKNOWN}. */
+    /** Returns the time at which the phase ends at the latest, or {@link #UNKNOWN}. */
     public long phaseEndsAt() {
         return switch (phase()) {
+            case STOPPING -> awaitedStop().orElseThrow().killAtMillis();
             case MIN_HEALTHY, FIRST_BATCH, PROBATION, HEALTHY -> takesOverAt();
             case DELAY, HOLDING_LANE -> laneFreeAt();
             case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, SETTLED -> UNKNOWN;

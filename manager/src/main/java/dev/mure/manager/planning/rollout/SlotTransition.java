@@ -8,11 +8,10 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
-import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -26,8 +25,6 @@ import java.util.Optional;
  * them.
  */
 final class SlotTransition {
-
-    private static final long DEFAULT_GRACE_MILLIS = 10_000;
 
     private final ClusterState state;
     private final Slot slot;
@@ -54,7 +51,8 @@ final class SlotTransition {
         successor = newTasks.stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).findFirst();
         serving = oldTasks.isEmpty()
                 ? List.of()
-                : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).toList();
+                : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)
+                        && !EffectiveTaskState.startsAfterStop(state, task)).toList();
         dirty = (newTasks.isEmpty() && oldTasks.isEmpty())
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : !oldTasks.isEmpty();
@@ -197,9 +195,15 @@ final class SlotTransition {
         return newTasks.isEmpty() ? List.of() : newTasks.stream().filter(TaskStates::isTerminal).toList();
     }
 
-    /** Returns the old tasks that may be serving. */
+    /** Returns the old tasks that may be serving. One that still waits for its predecessor does not. */
     List<Task> serving() {
         return serving;
+    }
+
+    /** True if the slot would start an outdated task of this revision once its stopping task has terminated. */
+    boolean isAboutToStart(long revision) {
+        return serving.isEmpty() && !slot.hasNoStoppingTasks(state)
+                && oldTasks.stream().anyMatch(task -> task.getRevision() == revision);
     }
 
     /** True if all old tasks are lost, so it is unknown whether any of them still runs. */
@@ -244,21 +248,15 @@ final class SlotTransition {
                 .map(task -> task.getStatus().getError());
     }
 
-    /**
-     * Returns the time that the old tasks may take to stop, including the time until nodes have stopped forwarding
-     * connections to them.
-     */
-    long graceMillis() {
+    /** Returns the maximum time until the old tasks get their stop signal. */
+    long stopDelayMillis() {
         boolean stops = !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> HeldStops.isHeld(state, task));
-        long held = stops ? state.service(slot.id().serviceId()).map(HeldStops::maxStopDelayMillis).orElse(0L) : 0;
-        return held + serving.stream()
-                .mapToLong(task -> state.revision(task.getServiceId(), task.getRevision())
-                        .map(revision -> revision.getTask().getContainer())
-                        .filter(ContainerSpec::hasStopGracePeriod)
-                        .map(container -> StateTime.millis(container.getStopGracePeriod()))
-                        .orElse(DEFAULT_GRACE_MILLIS))
-                .max()
-                .orElse(0);
+        return stops ? state.service(slot.id().serviceId()).map(HeldStops::maxStopDelayMillis).orElse(0L) : 0;
+    }
+
+    /** Returns the grace period of the serving tasks; 0 if there are none. */
+    long graceMillis() {
+        return serving.stream().mapToLong(task -> TaskStop.graceMillis(state, task)).max().orElse(0);
     }
 
     /** True if the slot has no desired task and will not be restarted, so there is nothing to wait for. */

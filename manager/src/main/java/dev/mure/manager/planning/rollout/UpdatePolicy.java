@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import com.google.protobuf.Duration;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.spec.domain.DrainPeriod;
@@ -54,9 +55,18 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return DisruptionBudget.startDeadlineMillis(config);
     }
 
-    /** Returns the state time by which a slot that starts or swaps at the given time must be healthy. */
+    /**
+     * Returns the state time by which a slot that starts or swaps at the given time must be healthy. A long grace period
+     * is not granted in advance, or it would hide a new task that hangs: {@link SlotOutcomes} adds what is used of it.
+     */
     long slotDeadline(SlotTransition transition, long atMillis) {
-        return atMillis + transition.graceMillis() + startDeadlineMillis() + minHealthyMillis();
+        long maxAdvance = Math.max(startDeadlineMillis(), TaskStop.DEFAULT_GRACE_MILLIS);
+        return startDeadline(atMillis + transition.stopDelayMillis() + Math.min(transition.graceMillis(), maxAdvance));
+    }
+
+    /** Returns the state time by which a task that may start at the given time must be healthy. */
+    long startDeadline(long atMillis) {
+        return atMillis + startDeadlineMillis() + minHealthyMillis();
     }
 
     /** Returns the configured progress deadline, but at least the time that a single slot may take. */

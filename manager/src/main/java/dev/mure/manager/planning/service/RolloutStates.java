@@ -41,6 +41,12 @@ public final class RolloutStates {
         };
     }
 
+    /** True if a failure or the progress deadline has paused the rollout. */
+    public static boolean isPausedByFailure(Rollout rollout) {
+        return isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
+                || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
+    }
+
     /**
      * Returns the time at which the rollout was paused; empty if it is not paused. Older leaders do not record this
      * time, so the time of the last change is the fallback.

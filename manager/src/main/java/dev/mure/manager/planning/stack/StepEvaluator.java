@@ -3,10 +3,12 @@ package dev.mure.manager.planning.stack;
 import dev.mure.manager.planning.explain.RefusedDomains;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.SlowStops;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
+import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.CurrentSpec;
@@ -25,7 +27,6 @@ import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Domain;
 import dev.mure.v1.FailureKind;
-import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
@@ -161,10 +162,7 @@ public final class StepEvaluator {
     private Optional<StepStatus> statusFromRollout(StackStep step, Service service, Rollout rollout) {
         boolean rolledBack =
                 !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
-        boolean pausedByFailure =
-                RolloutStates.isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
-                        || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
-        if (rolledBack || pausedByFailure) {
+        if (rolledBack || RolloutStates.isPausedByFailure(rollout)) {
             // A rollback after a missed deadline has an empty failure.
             return Optional.of(rollout.getFailure().equals(RolloutFailure.getDefaultInstance())
                     ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage())
@@ -221,13 +219,23 @@ public final class StepEvaluator {
                 unfinishedSlots.stream().flatMap(slot -> failure(service, slot).stream())
                         .max(Comparator.comparing(StepStatus::kind));
         Task task = unfinishedSlots.getFirst().tasks().getLast();
-        String problem = new TaskProblem(state).describeOrError(task);
+        StopWaits stopWaits = new StopWaits(state);
+        String problem = stopWaits.of(unfinishedSlots.getFirst(), nowMillis)
+                .filter(_ -> task.getStatus().getError().isEmpty())
+                .map(new SlowStops(state, nowMillis)::describeWait)
+                .orElseGet(() -> new TaskProblem(state).describeOrError(task));
         StepStatus status = failure.orElseGet(
                 () -> new StepStatus(Kind.IN_PROGRESS,
                         problem.isEmpty() ? "" : SlotName.of(state, task) + ": " + problem));
         long since = Math.max(step.getClockMillis(), service.hasJob() ? lastActiveMillis(slots) : 0);
         List<Task> waiting = unfinishedSlots.stream().flatMap(slot -> slot.desiredTasks().stream()).toList();
         since = Math.max(since, new MoveFence(state).lastMovingMillis(waiting, nowMillis).orElse(0L));
+        for (Task next : waiting) {
+            // Restarts are held back too, but a crash loop is no progress.
+            if (!next.hasRestart()) {
+                since = Math.max(since, stopWaits.endMillis(next));
+            }
+        }
         long deadline = UpdatePolicy.of(service, SpecDefaults.complete(service.getUpdate()), 1).progressDeadline(since);
         if (nowMillis < deadline || status.kind() == Kind.FAILED) {
             return status;

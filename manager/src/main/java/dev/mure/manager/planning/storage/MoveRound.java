@@ -4,11 +4,9 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.traffic.HeldStops;
-import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
-import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -182,9 +180,7 @@ final class MoveRound {
     private long longestStopMillis() {
         long longest = 0;
         for (Task task : MoveUsers.tasksOn(state, move.getSourceNodeId(), move)) {
-            long grace = StateTime.millis(ExpandedSpec.of(state, task).getContainer().getStopGracePeriod());
-            longest = Math.max(longest,
-                    grace + state.service(task.getServiceId()).map(HeldStops::maxStopDelayMillis).orElse(0L));
+            longest = Math.max(longest, TaskStop.maxMillis(state, task));
         }
         return longest;
     }

@@ -54,6 +54,21 @@ public final class EffectiveTaskState {
                 && !isUnassigned(task);
     }
 
+    /**
+     * True if the task's agent is to start it after a task that has not terminated yet. It may have started
+     * nevertheless, if neither report has arrived.
+     */
+    public static boolean startsAfterStop(ClusterState state, Task task) {
+        return TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING)
+                && state.task(task.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
+    }
+
+    /** True if the task holds its slot, but the managers or its agent do not let it start yet. */
+    public static boolean waitsToStart(ClusterState state, Task task) {
+        return holdsSlot(state, task)
+                && (task.getDesired().getState() == TaskState.TASK_STATE_READY || startsAfterStop(state, task));
+    }
+
     /** True if nothing of the task runs, as far as can be known, so that a successor may start. */
     public static boolean isReleased(ClusterState state, Task task) {
         return TaskStates.isTerminal(task) || isUnassigned(task) || isLost(state, task);

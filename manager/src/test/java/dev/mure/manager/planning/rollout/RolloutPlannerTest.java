@@ -289,11 +289,12 @@ class RolloutPlannerTest {
         Scenario web =
                 running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE))
                         .update("v2");
-        web.observe(1, READY).update("bad").observe(1, REJECTED);
-        assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready, bad shutdown/rejected");
+        web.observe(1, READY).observe(web.oldest(1), SHUTDOWN).observe(1, TaskState.TASK_STATE_STARTING);
+        web.update("bad").observe(1, REJECTED);
+        assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 running/starting, bad shutdown/rejected");
         assertThat(web.rollout().getSlotsList()).as("nothing runs in slot 1").extracting(SlotProgress::getSlot)
                 .containsExactly(1);
-        web.observe(web.oldest(1), SHUTDOWN).observe(1, RUNNING);
+        web.observe(1, RUNNING);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 

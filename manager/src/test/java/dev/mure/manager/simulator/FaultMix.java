@@ -7,6 +7,9 @@ import java.util.Random;
  */
 final class FaultMix {
 
+    /** The grace period of a worker, whose tasks may need all of it. */
+    static final long WORKER_GRACE_MILLIS = 30 * 60_000;
+
     private final Random random;
     private final boolean splitPlans;
     private final int lossPercent;
@@ -14,6 +17,8 @@ final class FaultMix {
     private final int engineFailurePercent;
     private final int slowness;
     private boolean stopped;
+    private int maxSlowStops;
+    private int slowStops;
 
     FaultMix(Random random) {
         this.random = random;
@@ -74,7 +79,25 @@ final class FaultMix {
         return random.nextInt(20_000);
     }
 
+    /** Makes all services workers. The number is limited, so that the history ends. */
+    void allowSlowStops(int count) {
+        maxSlowStops = count;
+    }
+
+    long graceMillis() {
+        return maxSlowStops > 0 ? WORKER_GRACE_MILLIS : 10_000;
+    }
+
+    /** Returns the time that slow stops may add to the history. */
+    long slowStopMillis() {
+        return maxSlowStops * WORKER_GRACE_MILLIS;
+    }
+
     long stopTime() {
+        if (slowStops < maxSlowStops && random.nextBoolean()) {
+            slowStops++;
+            return random.nextLong(WORKER_GRACE_MILLIS);
+        }
         return random.nextInt(1_200 * slowness);
     }
 

@@ -6,17 +6,11 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.operations.service.ServiceViews;
-import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.RolloutState;
-import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
-import dev.mure.v1.UpdateServiceRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -66,26 +60,27 @@ class ResumeSimulationTest {
 
         void run() {
             simulation.start();
-            advance(2_000);
-            request(new CreateService(SERVICE, randomSpec(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
-            advance(2 * MONITOR_MILLIS);
+            simulation.advance(2_000);
+            simulation.request(
+                    new CreateService(SERVICE, randomSpec(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
+            simulation.advance(2 * MONITOR_MILLIS);
             String crashing = pick(List.of(SimulatedImage.CRASHES, SimulatedImage.CRASHES_LATER,
                     SimulatedImage.CRASHES_LATER)).tagged(1);
-            write(crashing);
+            simulation.updateImage(SERVICE, crashing);
             awaitState(RolloutState.ROLLOUT_STATE_PAUSED);
             long remaining = oldTasks();
             for (int i = 0; i < RESUMES; i++) {
-                advance(simulation.random().nextInt(pick(List.of(1, 8_000))));
-                write(crashing);
-                advance(simulation.random().nextInt(200));
+                simulation.advance(simulation.random().nextInt(pick(List.of(1, 8_000))));
+                simulation.updateImage(SERVICE, crashing);
+                simulation.advance(simulation.random().nextInt(200));
                 if (simulation.random().nextInt(4) == 0) {
                     simulation.changeLeader();
-                    advance(3_000);
+                    simulation.advance(3_000);
                 }
                 awaitState(RolloutState.ROLLOUT_STATE_PAUSED);
                 assertThat(oldTasks()).as("old tasks after %d resumes", i + 1).isEqualTo(remaining);
             }
-            write(SimulatedImage.GOOD.tagged(2));
+            simulation.updateImage(SERVICE, SimulatedImage.GOOD.tagged(2));
             awaitState(RolloutState.ROLLOUT_STATE_COMPLETED);
             simulation.withLeader(SimulatedLeader::checkNothingMissed);
         }
@@ -105,18 +100,6 @@ class ResumeSimulationTest {
             return spec.build();
         }
 
-        /** Writes the whole spec, as a controller does. An identical spec resumes the rollout. */
-        private void write(String image) {
-            request((state, now) -> {
-                Service service = state.service(SERVICE).orElseThrow();
-                ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
-                spec.getTaskBuilder().getContainerBuilder().setImage(image);
-                return new UpdateService(UpdateServiceRequest.newBuilder().setService(SERVICE)
-                        .setSpecVersion(service.getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE)
-                        .decide(state, now);
-            });
-        }
-
         private long oldTasks() {
             return simulation.log().state().tasksOfService(SERVICE).stream()
                     .filter(task -> task.getRevision() == 1 && TaskStates.isDesired(task)).count();
@@ -125,23 +108,9 @@ class ResumeSimulationTest {
         private void awaitState(RolloutState expected) {
             long deadline = simulation.timeline().now() + 30 * MONITOR_MILLIS;
             do {
-                advance(50);
+                simulation.advance(50);
                 assertThat(simulation.timeline().now()).as("time until %s", expected).isLessThan(deadline);
             } while (simulation.log().state().rollout(SERVICE).orElseThrow().getState() != expected);
-        }
-
-        private <R> void request(Decision<R> decision) {
-            simulation.leader().orElseThrow().decideForUser((state, now) -> {
-                try {
-                    return decision.decide(state, now).mutations();
-                } catch (RejectedException e) {
-                    throw new AssertionError(e);
-                }
-            });
-        }
-
-        private void advance(long millis) {
-            simulation.timeline().runUntil(simulation.timeline().now() + millis);
         }
 
         private <T> T pick(List<T> options) {

@@ -152,7 +152,7 @@ final class SimulatedClient {
         TaskSpec.Builder spec = TaskSpec.newBuilder()
                 .setContainer(ContainerSpec.newBuilder()
                         .setImage(image.tagged(0))
-                        .setStopGracePeriod(Durations.fromSeconds(10)))
+                        .setStopGracePeriod(Durations.fromMillis(simulation.faults().graceMillis())))
                 .setRestart(randomRestartPolicy());
         simulation.resources().randomize(spec);
         simulation.versions().randomize(spec);

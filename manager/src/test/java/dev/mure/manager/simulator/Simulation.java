@@ -4,16 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.dispatcher.SessionWakeUpInvariant;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.judging.FailingRevisions;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.EventReplay;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
+import dev.mure.v1.UpdateServiceRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -160,6 +168,37 @@ final class Simulation {
         agents.forEach(SimulatedAgent::boot);
     }
 
+    void advance(long millis) {
+        timeline.runUntil(timeline.now() + millis);
+    }
+
+    /** Submits a user's request, which must not be rejected. */
+    <R> void request(Decision<R> decision) {
+        leader.orElseThrow().decideForUser((state, now) -> {
+            try {
+                return decision.decide(state, now).mutations();
+            } catch (RejectedException e) {
+                throw new AssertionError(e);
+            }
+        });
+    }
+
+    /** Writes the whole spec, as a controller does. An identical spec resumes the rollout. */
+    void updateImage(String serviceId, String image) {
+        request((state, now) -> {
+            Service service = state.service(serviceId).orElseThrow();
+            ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
+            spec.getTaskBuilder().getContainerBuilder().setImage(image);
+            return new UpdateService(UpdateServiceRequest.newBuilder().setService(serviceId)
+                    .setSpecVersion(service.getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE)
+                    .decide(state, now);
+        });
+    }
+
+    void setAvailability(String nodeId, Node.Availability availability) {
+        leader.orElseThrow().decideForUser((state, _) -> List.of(client.setAvailability(state, nodeId, availability)));
+    }
+
     /** Runs the history: first with faults, then without until it converges. Throws if an invariant is violated. */
     void run() {
         start();
@@ -202,7 +241,7 @@ final class Simulation {
 
     private void converge() {
         Quiescence quiescence = new Quiescence(this);
-        long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS;
+        long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS + faults.slowStopMillis();
         while (timeline.now() < deadline
                 && (!quiescence.isReached() || invariants.evidence().awaitsVerdict(log.state()))) {
             timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);

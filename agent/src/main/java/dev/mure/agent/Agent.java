@@ -13,6 +13,7 @@ import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.DiskMonitor;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.images.Emulators;
@@ -201,8 +202,10 @@ final class Agent {
             log.info("Node {} ({}) joining via {}", nodeId, nodeName, String.join(", ", joinAddresses));
             NodeDescription hostDescription = describeHost();
             IngressProxy ingress = new IngressProxy(nodeId, tls,
-                    new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
-                    domainPorts, this::managers, networks.returnPath());
+                    new LocalTaskDialer(tasks::servingContainer, runtime::endpoint,
+                            container -> runtime.openConnections(container).map(OpenConnections::procNet),
+                            tasks::enginePorts),
+                    tunnelOptions, domainPorts, this::managers, networks.returnPath());
             streams.killLeftovers();
             AgentVolumes volumes = new AgentVolumes(new NodeScope(cluster.record().clusterId(), nodeId), runtime,
                     stateDirectory, ingress::connectToVolume, outbox::report);

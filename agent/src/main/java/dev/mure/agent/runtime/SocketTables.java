@@ -4,6 +4,7 @@ import dev.mure.v1.PortConfig.Protocol;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -32,14 +33,15 @@ public record SocketTables(Path procNet) {
     private static final ExecutorService READERS =
             Executors.newCachedThreadPool(Thread.ofPlatform().name("socket-tables").daemon().factory());
 
-    private static final Pattern LINE = Pattern.compile(" *\\d+: (?<address>[0-9A-F]+):(?<port>[0-9A-F]{4}) \\S+"
-            + " (?<state>[0-9A-F]{2}) [0-9A-F]+:(?<queue>[0-9A-F]+) \\S+ \\S+ +\\d+ +\\d+ (?<inode>\\d+)");
+    private static final Pattern LINE = Pattern.compile(" *\\d+: (?<address>[0-9A-F]+):(?<port>[0-9A-F]{4})"
+            + " (?<peer>[0-9A-F]+):(?<peerPort>[0-9A-F]{4}) (?<state>[0-9A-F]{2})"
+            + " (?<unacknowledged>[0-9A-F]+):(?<queue>[0-9A-F]+) \\S+ \\S+ +\\d+ +\\d+ (?<inode>\\d+)");
     private static final int HEX_DIGITS_PER_INT = 8;
 
     /** The state of a TCP socket. */
     public enum State {
         LISTENING,
-        /** A connection that the process has not closed. */
+        /** A connection that the process has not closed, or whose last data the peer has not acknowledged. */
         OPEN,
         OTHER
     }
@@ -48,13 +50,15 @@ public record SocketTables(Path procNet) {
      * A socket, with its local address and port.
      *
      * @param queued for a listener, the number of connections that it has not accepted yet
+     * @param unacknowledged the bytes that were written, and that the peer has not acknowledged
      * @param inode 0 if no process holds the socket
      */
-    public record Socket(InetAddress address, int port, State state, long queued, long inode) {}
+    public record Socket(InetAddress address, int port, InetSocketAddress peer, State state, long queued,
+            long unacknowledged, long inode) {}
 
     /** Returns the listening TCP sockets. They come first in a table, so the slow rest is not read. */
     public List<Socket> listeners() throws IOException, InterruptedException {
-        return read("tcp", socket -> socket.state == State.LISTENING);
+        return read("tcp", socket -> socket.state == State.LISTENING, _ -> true);
     }
 
     /** True if a TCP socket listens on an address other than loopback, where the engine's name server listens. */
@@ -64,15 +68,21 @@ public record SocketTables(Path procNet) {
 
     /** Returns all sockets of the protocol. */
     public List<Socket> sockets(Protocol protocol) throws IOException, InterruptedException {
-        return read(protocol == Protocol.UDP ? "udp" : "tcp", _ -> true);
+        return read(protocol == Protocol.UDP ? "udp" : "tcp", _ -> true, _ -> true);
     }
 
-    private List<Socket> read(String table, Predicate<Socket> takeWhile) throws IOException, InterruptedException {
+    /** Returns the matching TCP sockets, without keeping the whole table in memory. */
+    public List<Socket> connections(Predicate<Socket> filter) throws IOException, InterruptedException {
+        return read("tcp", _ -> true, filter);
+    }
+
+    private List<Socket> read(String table, Predicate<Socket> takeWhile, Predicate<Socket> filter)
+            throws IOException, InterruptedException {
         Future<List<Socket>> result = READERS.submit(() -> {
-            List<Socket> sockets = readFile(procNet.resolve(table), takeWhile);
+            List<Socket> sockets = readFile(procNet.resolve(table), takeWhile, filter);
             Path ipv6 = procNet.resolve(table + "6");
             if (Files.exists(ipv6)) {
-                sockets.addAll(readFile(ipv6, takeWhile));
+                sockets.addAll(readFile(ipv6, takeWhile, filter));
             }
             return sockets;
         });
@@ -83,7 +93,8 @@ public record SocketTables(Path procNet) {
         }
     }
 
-    private static List<Socket> readFile(Path file, Predicate<Socket> takeWhile) throws IOException {
+    private static List<Socket> readFile(Path file, Predicate<Socket> takeWhile, Predicate<Socket> filter)
+            throws IOException {
         List<Socket> sockets = new ArrayList<>();
         try (BufferedReader reader = Files.newBufferedReader(file)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -92,12 +103,18 @@ public record SocketTables(Path procNet) {
                     continue; // The header.
                 }
                 Socket socket = new Socket(parseAddress(fields.group("address")),
-                        Integer.parseInt(fields.group("port"), 16), parseState(fields.group("state")),
-                        Long.parseLong(fields.group("queue"), 16), Long.parseLong(fields.group("inode")));
+                        Integer.parseInt(fields.group("port"), 16),
+                        new InetSocketAddress(parseAddress(fields.group("peer")),
+                                Integer.parseInt(fields.group("peerPort"), 16)),
+                        parseState(fields.group("state")),
+                        Long.parseLong(fields.group("queue"), 16), Long.parseLong(fields.group("unacknowledged"), 16),
+                        Long.parseLong(fields.group("inode")));
                 if (!takeWhile.test(socket)) {
                     break;
                 }
-                sockets.add(socket);
+                if (filter.test(socket)) {
+                    sockets.add(socket);
+                }
             }
         }
         return sockets;
@@ -116,6 +133,7 @@ public record SocketTables(Path procNet) {
         return switch (hex) {
             case "0A" -> State.LISTENING;
             case "01", "03", "08" -> State.OPEN; // ESTABLISHED, SYN_RECV and CLOSE_WAIT.
+            case "04", "09", "0B" -> State.OPEN; // FIN_WAIT1, LAST_ACK and CLOSING.
             default -> State.OTHER;
         };
     }

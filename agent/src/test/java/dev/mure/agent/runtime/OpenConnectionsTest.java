@@ -2,15 +2,22 @@ package dev.mure.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(OS.LINUX)
 @Timeout(60)
@@ -46,6 +53,29 @@ class OpenConnectionsTest {
                 connections.awaitDrained(() -> Duration.ofDays(1));
                 assertThat(connections.isDrained()).isTrue();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FIN_WAIT1", "LAST_ACK", "CLOSING"})
+    void aClosedConnectionIsOpenUntilItsDataIsAcknowledged(String state) throws Exception {
+        try (ServerSocketChannel server =
+                ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+                Socket client = connect(server.socket())) {
+            OpenConnections connections = new OpenConnections(PROC_NET, port -> port == client.getPort());
+            try (SocketChannel accepted = server.accept()) {
+                if (state.equals("LAST_ACK")) {
+                    client.shutdownOutput();
+                }
+                accepted.configureBlocking(false);
+                assertThat(accepted.write(ByteBuffer.allocate(16 << 20))).isLessThan(16 << 20);
+            }
+            if (state.equals("CLOSING")) {
+                client.shutdownOutput();
+            }
+            assertThat(connections.isDrained()).isFalse();
+            client.getInputStream().transferTo(OutputStream.nullOutputStream());
+            connections.awaitDrained(() -> Duration.ofDays(1));
         }
     }
 

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,7 +68,7 @@ public final class TestNodes implements AutoCloseable {
     }
 
     /** Returns an ingress port with a free published port, so that each test has its own. */
-    static IngressPort port() {
+    public static IngressPort port() {
         return IngressPort.newBuilder()
                 .setTargetPort(TARGET_PORT)
                 .setPublishedPort(FreePorts.next())
@@ -75,7 +76,7 @@ public final class TestNodes implements AutoCloseable {
                 .build();
     }
 
-    static Route.Builder route(IngressPort port, RouteTarget... targets) {
+    public static Route.Builder route(IngressPort port, RouteTarget... targets) {
         return Route.newBuilder()
                 .setServiceId("web-id")
                 .setServiceName("web")
@@ -97,6 +98,7 @@ public final class TestNodes implements AutoCloseable {
         public final RouteAssembler routes;
         public final HttpPorts httpPorts = new HttpPorts("127.0.0.1", FreePorts.next(), FreePorts.next());
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
+        private final Map<String, Path> namespaces = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
         /** Called before each lookup of a task's address. */
         public volatile Runnable onTaskLookup = () -> {};
@@ -107,7 +109,7 @@ public final class TestNodes implements AutoCloseable {
             proxy = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
                 onTaskLookup.run();
                 return Optional.ofNullable(tasks.get(task.taskId()));
-            }, _ -> enginePorts),
+            }, task -> Optional.ofNullable(namespaces.get(task.taskId())), _ -> enginePorts),
                     new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
                     httpPorts, List::of, returnPath, budget);
@@ -126,6 +128,12 @@ public final class TestNodes implements AutoCloseable {
             return target(taskId);
         }
 
+        /** Registers a task with a network namespace of its own. */
+        public RouteTarget addTask(String taskId, InetSocketAddress address, Path procNet) {
+            namespaces.put(taskId, procNet);
+            return addTask(taskId, address);
+        }
+
         RouteTarget target(String taskId) {
             return RouteTarget.newBuilder()
                     .setTaskId(taskId)
@@ -140,7 +148,7 @@ public final class TestNodes implements AutoCloseable {
         }
 
         /** Applies the route and waits until its port is open. */
-        void publish(Route.Builder route) {
+        public void publish(Route.Builder route) {
             applyRoute(route).join();
             await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 connect(route.getPorts(0)).close();
@@ -149,7 +157,7 @@ public final class TestNodes implements AutoCloseable {
         }
     }
 
-    static Socket connect(IngressPort port) throws IOException {
+    public static Socket connect(IngressPort port) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.getPublishedPort());
         socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
         return socket;

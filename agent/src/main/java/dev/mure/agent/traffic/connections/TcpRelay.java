@@ -1,94 +1,147 @@
 package dev.mure.agent.traffic.connections;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.util.ReferenceCountUtil;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
- * Relays data between two channels, with backpressure, until both have half-closed. If one fails, the other is reset,
- * so that a truncated stream is not mistaken for a complete one. Both channels must belong to one event loop, on which
- * all methods run.
+ * Relays data between a client and a task, with backpressure, until both have half-closed. If one fails, the other is
+ * reset, so that a truncated stream is not mistaken for a complete one; a client first gets all that the task has sent.
+ * Both channels must belong to one event loop, on which all methods run.
  */
 public final class TcpRelay {
 
-    private final Channel first;
-    private final Channel second;
+    private final Channel client;
+    private final Channel task;
+    private final boolean fromTunnel;
     private final CompletableFuture<Void> end = new CompletableFuture<>();
     private int openDirections = 2;
+    private boolean taskEnded;
+    /** True once the task can receive nothing more. The client's data is then discarded. */
+    private boolean discarding;
+    private boolean taskFailed;
 
-    private TcpRelay(Channel first, Channel second) {
-        this.first = first;
-        this.second = second;
+    private TcpRelay(Channel client, Channel task, boolean fromTunnel) {
+        this.client = client;
+        this.task = task;
+        this.fromTunnel = fromTunnel;
     }
 
     /**
      * Starts relaying. No data from either channel may have been read and discarded before.
      *
      * @return a future that completes when both sides have half-closed, leaving the channels open, and fails if the
-     *     channels were reset
+     *     channels were closed
      */
-    public static CompletableFuture<Void> between(Channel first, Channel second) {
-        TcpRelay relay = new TcpRelay(first, second);
-        first.pipeline().addLast(relay.new Forwarder(second));
-        second.pipeline().addLast(relay.new Forwarder(first));
-        if (first.isActive() && second.isActive()) {
-            first.config().setAutoRead(second.isWritable());
-            second.config().setAutoRead(first.isWritable());
-        } else {
-            relay.abort(new ClosedChannelException());
-        }
-        return relay.end;
+    public static CompletableFuture<Void> between(Channel client, Channel task) {
+        return new TcpRelay(client, task, false).start();
     }
 
-    private void onHalfCloseWritten(ChannelFuture written) {
-        if (!written.isSuccess()) {
-            abort(written.cause());
-        } else if (--openDirections == 0 && !end.isDone()) {
-            first.pipeline().remove(Forwarder.class);
-            second.pipeline().remove(Forwarder.class);
-            end.complete(null);
+    /** Like {@link #between}, for a client behind another agent. */
+    public static CompletableFuture<Void> fromTunnel(Channel tunnel, Channel task) {
+        return new TcpRelay(tunnel, task, true).start();
+    }
+
+    private CompletableFuture<Void> start() {
+        client.pipeline().addLast(new FromClient());
+        task.pipeline().addLast(new FromTask());
+        task.config().setAutoClose(false); // A failed write must not discard a response that has yet to be read.
+        if (client.isActive() && task.isActive()) {
+            client.config().setAutoRead(task.isWritable());
+            task.config().setAutoRead(client.isWritable());
+        } else {
+            abort(new ClosedChannelException());
+        }
+        return end;
+    }
+
+    private void forwardHalfClose(Channel destination, Consumer<Throwable> onFailure) {
+        var _ = destination.writeAndFlush(openDirections == 1 ? HalfClose.LAST : HalfClose.END).addListener(written -> {
+            if (!written.isSuccess()) {
+                onFailure.accept(written.cause());
+            } else if (--openDirections == 0 && !end.isDone() && !taskFailed) {
+                client.pipeline().remove(FromClient.class);
+                task.pipeline().remove(FromTask.class);
+                task.config().setAutoClose(true);
+                end.complete(null);
+            }
+        });
+    }
+
+    private void onWriteToTaskFailed() {
+        discardClientData();
+        if (taskEnded) {
+            onTaskFailed();
+        }
+    }
+
+    /** A client may read only after it has finished writing. */
+    private void discardClientData() {
+        discarding = true;
+        client.config().setAutoRead(true);
+    }
+
+    private void onTaskFailed() {
+        if (taskFailed || end.isDone()) {
+            return;
+        }
+        taskFailed = true;
+        discardClientData();
+        ProxyChannels.reset(task);
+        if (fromTunnel) {
+            // The other agent reads to the end, tells from the frames whether the task has ended, and closes the tunnel.
+            var _ = client.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> {
+                var _ = ((DuplexChannel) client).shutdownOutput();
+            });
+        } else if (taskEnded) {
+            Delivery.after(client, () -> ProxyChannels.close(client));
+        } else {
+            Delivery.after(client, () -> ProxyChannels.reset(client));
         }
     }
 
     private void abort(Throwable cause) {
         if (!end.isDone()) {
             end.completeExceptionally(cause);
-            ProxyChannels.reset(first);
-            ProxyChannels.reset(second);
+            ProxyChannels.reset(client);
+            ProxyChannels.reset(task);
         }
     }
 
-    /** Forwards the inbound data of one channel to the other. */
-    private final class Forwarder extends ChannelInboundHandlerAdapter {
+    private final class FromClient extends ChannelInboundHandlerAdapter {
 
-        private final Channel destination;
-
-        Forwarder(Channel destination) {
-            this.destination = destination;
-        }
+        private final ChannelFutureListener onWritten = written -> {
+            if (!written.isSuccess()) {
+                onWriteToTaskFailed();
+            }
+        };
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message == HalfClose.END) {
-                HalfClose end = openDirections == 1 ? HalfClose.LAST : HalfClose.END;
-                var _ = destination.writeAndFlush(end)
-                        .addListener((ChannelFuture written) -> onHalfCloseWritten(written));
+            if (discarding) {
+                ReferenceCountUtil.release(message);
+            } else if (message == HalfClose.END) {
+                forwardHalfClose(task, _ -> onWriteToTaskFailed());
             } else {
-                var _ = destination.write(message);
+                var _ = task.write(message).addListener(onWritten);
             }
         }
 
         @Override
         public void channelReadComplete(ChannelHandlerContext context) {
-            destination.flush();
+            task.flush();
         }
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext context) {
-            destination.config().setAutoRead(context.channel().isWritable());
+            task.config().setAutoRead(client.isWritable());
         }
 
         @Override
@@ -99,6 +152,43 @@ public final class TcpRelay {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             abort(cause);
+        }
+    }
+
+    private final class FromTask extends ChannelInboundHandlerAdapter {
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (taskFailed) {
+                ReferenceCountUtil.release(message);
+            } else if (message != HalfClose.END) {
+                var _ = client.write(message);
+            } else if (discarding) {
+                onTaskFailed(); // Once a write has reported a reset, a read reports only the end of the input.
+            } else {
+                taskEnded = true;
+                forwardHalfClose(client, TcpRelay.this::abort);
+            }
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            client.flush();
+        }
+
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext context) {
+            client.config().setAutoRead(discarding || task.isWritable());
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            onTaskFailed();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            onTaskFailed();
         }
     }
 }

@@ -33,6 +33,9 @@ abstract class Downstream extends ChannelInboundHandlerAdapter {
     /** Ends a response in a way that the client cannot mistake for a complete one. */
     abstract void abort();
 
+    /** Aborts a response that its task has cut short, after the client has received what was written. */
+    abstract void abortAfterDelivery();
+
     /** Exchanges raw bytes from now on, after an upgrade. */
     abstract void switchToRawBytes();
 }

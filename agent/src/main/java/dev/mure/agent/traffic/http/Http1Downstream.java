@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.connections.Delivery;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -240,6 +241,13 @@ final class Http1Downstream extends Downstream {
     void abort() {
         closing = true;
         connection.reset();
+    }
+
+    @Override
+    void abortAfterDelivery() {
+        closing = true;
+        resumeReading(); // The client may read only after it has finished writing.
+        Delivery.after(channel, this::abort);
     }
 
     @Override

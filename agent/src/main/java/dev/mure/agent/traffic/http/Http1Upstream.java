@@ -153,6 +153,7 @@ final class Http1Upstream extends Upstream {
 
     @Override
     void switchToRawBytes() {
+        channel.config().setAutoClose(false); // A failed write must not discard what has yet to be read.
         removeCodec();
     }
 
@@ -238,7 +239,7 @@ final class Http1Upstream extends Upstream {
                 context.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
             }
             if (isAttached()) {
-                onClosed();
+                onEnded();
             } else {
                 finish();
                 releaseIfFinished();

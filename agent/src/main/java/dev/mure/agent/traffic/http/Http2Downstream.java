@@ -1,10 +1,12 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
@@ -30,6 +32,7 @@ final class Http2Downstream extends Downstream {
 
     private @Nullable ProxyExchange exchange;
     private boolean responded;
+    private boolean aborting;
 
     Http2Downstream(InboundConnection connection, Http2StreamChannel stream) {
         super(connection, stream);
@@ -120,6 +123,17 @@ final class Http2Downstream extends Downstream {
         reset(Http2Error.INTERNAL_ERROR);
     }
 
+    /** A reset would discard the frames that wait for the client's window, so it follows an empty frame. */
+    @Override
+    void abortAfterDelivery() {
+        aborting = true;
+        setReading(true);
+        timer.restart(HttpLimits.SILENCE_TIMEOUT);
+        // Deferred, because the codec completes a write in the middle of its flow control.
+        var _ = channel.writeAndFlush(new DefaultHttpContent(Unpooled.EMPTY_BUFFER))
+                .addListener(_ -> channel.eventLoop().execute(this::abort));
+    }
+
     /** Tells the client that the request was not processed, and is safe to retry. */
     void refuse() {
         reset(Http2Error.REFUSED_STREAM);
@@ -132,7 +146,9 @@ final class Http2Downstream extends Downstream {
 
     @Override
     void onTimeout() {
-        if (exchange != null && !responded) {
+        if (aborting) {
+            abort();
+        } else if (exchange != null && !responded) {
             exchange.onTimeout();
         } else {
             reset(exchange != null && !exchange.isRequestComplete() ? Http2Error.NO_ERROR : Http2Error.CANCEL);

@@ -354,12 +354,21 @@ final class ProxyExchange {
 
     // --- Failures and the end
 
-    /** Handles the end of the task's connection before the end of its response. */
-    void onUpstreamClosed() {
+    /** Handles the task's half-close, which is the normal end only of an upgraded connection. */
+    void onUpstreamEnded() {
         if (state == State.UPGRADED) {
             detachUpstream(Upstream::finish);
             end();
             client.onResponseEnd(client.channel.writeAndFlush(Unpooled.EMPTY_BUFFER));
+        } else {
+            onUpstreamClosed();
+        }
+    }
+
+    /** Handles the end of the task's connection before the end of its response. */
+    void onUpstreamClosed() {
+        if (state == State.UPGRADED) {
+            truncate();
         } else if (state == State.AWAITING_RESPONSE && Objects.requireNonNull(upstream).isUnprocessed()) {
             onUnprocessed();
         } else if (state == State.AWAITING_RESPONSE && forwarded().isRetryable()
@@ -400,7 +409,17 @@ final class ProxyExchange {
 
     private void onBrokenResponse() {
         countBrokenConnection();
-        fail(HttpResponseStatus.BAD_GATEWAY);
+        if (state == State.RESPONDING) {
+            truncate();
+        } else {
+            fail(HttpResponseStatus.BAD_GATEWAY);
+        }
+    }
+
+    private void truncate() {
+        detachUpstream(Upstream::abort);
+        end();
+        client.abortAfterDelivery();
     }
 
     /**

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The task's side of an exchange: an HTTP/1 connection or an HTTP/2 stream. Runs on its event loop. */
@@ -80,6 +81,11 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
         } else {
             exchange.onUpstreamClosed();
         }
+    }
+
+    /** Handles the task's half-close during an exchange. */
+    final void onEnded() {
+        Objects.requireNonNull(exchange).onUpstreamEnded();
     }
 
     final boolean isAttached() {

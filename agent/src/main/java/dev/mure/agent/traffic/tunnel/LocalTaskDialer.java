@@ -21,6 +21,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,13 @@ public final class LocalTaskDialer {
                 throws ContainerRuntimeException, InterruptedException;
     }
 
+    /** Finds the network namespaces of containers. */
+    public interface Namespaces {
+
+        /** Returns the network directory of a container's main process, such as {@code /proc/7/net}. May block. */
+        Optional<Path> procNet(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
+    }
+
     /** Lists the host ports that the container engine binds for tasks. */
     public interface EnginePorts {
 
@@ -72,15 +80,20 @@ public final class LocalTaskDialer {
 
     private record Endpoint(ContainerRef container, PortConfig.Protocol protocol, int port) {}
 
+    private record Resolved(InetSocketAddress address, Optional<ContainerConnections> connections) {}
+
     private final ServingTasks tasks;
     private final EndpointResolver endpoints;
+    private final Namespaces namespaces;
     private final EnginePorts enginePorts;
     /** Includes lookups in progress, so that all clients of a new task share one request to the engine. */
-    private final Map<Endpoint, CompletableFuture<InetSocketAddress>> addressCache = new ConcurrentHashMap<>();
+    private final Map<Endpoint, CompletableFuture<Resolved>> addressCache = new ConcurrentHashMap<>();
 
-    public LocalTaskDialer(ServingTasks tasks, EndpointResolver endpoints, EnginePorts enginePorts) {
+    public LocalTaskDialer(ServingTasks tasks, EndpointResolver endpoints, Namespaces namespaces,
+            EnginePorts enginePorts) {
         this.tasks = tasks;
         this.endpoints = endpoints;
+        this.namespaces = namespaces;
         this.enginePorts = enginePorts;
     }
 
@@ -134,7 +147,7 @@ public final class LocalTaskDialer {
         }
         Endpoint endpoint = new Endpoint(container.get(), protocol, port);
         CompletableFuture<Channel> connection = ProxyChannels.futureWithTimeout(TOTAL_TIMEOUT, loop);
-        CompletableFuture<InetSocketAddress> address = addressOf(endpoint);
+        CompletableFuture<Resolved> address = addressOf(endpoint);
         if (address.state() == Future.State.SUCCESS) {
             connect(loop, bootstrapFactory, endpoint, address.resultNow(), connection);
         } else {
@@ -159,15 +172,16 @@ public final class LocalTaskDialer {
         }
         try {
             return Optional
-                    .of(addressOf(new Endpoint(container.get(), port.getProtocol(), port.getTargetPort())).get());
+                    .of(addressOf(new Endpoint(container.get(), port.getProtocol(), port.getTargetPort()))
+                            .get().address);
         } catch (ExecutionException e) {
             log.debug("No route to task {}", taskId, e);
             return Optional.empty();
         }
     }
 
-    private CompletableFuture<InetSocketAddress> addressOf(Endpoint endpoint) {
-        CompletableFuture<InetSocketAddress> cached = addressCache.get(endpoint);
+    private CompletableFuture<Resolved> addressOf(Endpoint endpoint) {
+        CompletableFuture<Resolved> cached = addressCache.get(endpoint);
         if (cached != null && !cached.isCompletedExceptionally()) {
             return cached;
         }
@@ -178,14 +192,16 @@ public final class LocalTaskDialer {
                 (_, current) -> current == null || current.isCompletedExceptionally() ? lookUp(endpoint) : current);
     }
 
-    private CompletableFuture<InetSocketAddress> lookUp(Endpoint endpoint) {
-        CompletableFuture<InetSocketAddress> address = new CompletableFuture<>();
+    private CompletableFuture<Resolved> lookUp(Endpoint endpoint) {
+        CompletableFuture<Resolved> address = new CompletableFuture<>();
         Thread.ofVirtual().name("endpoint-" + endpoint.container.taskId()).start(() -> {
             try {
-                address.complete(endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
+                InetSocketAddress found = endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
                         .orElseThrow(() -> new IOException("task " + endpoint.container.taskId()
                                 + " can't be reached at port " + endpoint.port
-                                + ": it was started before that port was published, or its network is unreachable")));
+                                + ": it was started before that port was published, or its network is unreachable"));
+                address.complete(new Resolved(found, namespaces.procNet(endpoint.container)
+                        .flatMap(procNet -> ContainerConnections.of(procNet, found.getAddress()))));
             } catch (IOException | ContainerRuntimeException | InterruptedException | RuntimeException e) {
                 address.completeExceptionally(e);
             }
@@ -194,7 +210,8 @@ public final class LocalTaskDialer {
     }
 
     private void connect(EventLoop loop, Function<InetSocketAddress, Bootstrap> bootstrapFactory, Endpoint endpoint,
-            InetSocketAddress address, CompletableFuture<Channel> connection) {
+            Resolved resolved, CompletableFuture<Channel> connection) {
+        InetSocketAddress address = resolved.address;
         Bootstrap bootstrap = bootstrapFactory.apply(address)
                 .group(loop)
                 .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
@@ -208,6 +225,8 @@ public final class LocalTaskDialer {
                         : connected.cause());
             } else if (!connection.complete(connected.channel())) {
                 ProxyChannels.close(connected.channel());
+            } else if (endpoint.protocol != PortConfig.Protocol.UDP) {
+                resolved.connections.ifPresent(connections -> connections.add(connected.channel()));
             }
         };
         if (endpoint.protocol == PortConfig.Protocol.UDP) {

@@ -259,13 +259,14 @@ public final class TunnelServer {
         private void startRelay(Channel channel, Channel task) {
             channel.pipeline().remove(this);
             var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
-            var _ = TcpRelay.between(channel, task).whenComplete((_, _) -> connectionLimiter.release()).thenRun(() -> {
-                ProxyChannels.close(task);
-                // Signal to the other agent that it may reuse the connection.
-                channel.pipeline().addLast(new RequestHandler());
-                channel.config().setAutoRead(true);
-                var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
-            });
+            var _ = TcpRelay.fromTunnel(channel, task).whenComplete((_, _) -> connectionLimiter.release())
+                    .thenRun(() -> {
+                        ProxyChannels.close(task);
+                        // Signal to the other agent that it may reuse the connection.
+                        channel.pipeline().addLast(new RequestHandler());
+                        channel.config().setAutoRead(true);
+                        var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
+                    });
         }
     }
 }

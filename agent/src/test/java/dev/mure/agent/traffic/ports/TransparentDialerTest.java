@@ -6,6 +6,7 @@ import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.node.AddressRange;
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,7 +26,7 @@ class TransparentDialerTest {
             throw new AssertionError("unexpected call");
         }, (_, _, _) -> {
             throw new AssertionError("unexpected call");
-        }, _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
+        }, _ -> Optional.empty(), _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
         assertThat(dialer.canUseClientAddress(InetAddress.ofLiteral(client), InetAddress.ofLiteral(task)))
                 .isEqualTo(expected);
     }

@@ -30,7 +30,7 @@ class LocalTaskDialerTest {
     /** Each lookup waits for a response of its own. */
     private final BlockingQueue<Optional<InetSocketAddress>> engineResponses = new LinkedBlockingQueue<>();
     private final LocalTaskDialer dialer = new LocalTaskDialer((id, _, _) -> Optional.of(new ContainerRef(id, id)),
-            (_, _, _) -> engineResponses.take(), _ -> Set.of());
+            (_, _, _) -> engineResponses.take(), _ -> Optional.empty(), _ -> Set.of());
 
     @AfterEach
     void stop() {

@@ -137,7 +137,7 @@ class TunnelServerTest {
         assumeTrue(LocalAddresses.of("lo").stream().anyMatch(Inet6Address.class::isInstance), "the host has no IPv6");
         NodeTls tls = cluster.tls("six");
         LocalTaskDialer tasks = new LocalTaskDialer((id, _, _) -> Optional.of(new ContainerRef(id, id)),
-                (_, _, _) -> Optional.of(server.address()), _ -> Set.of());
+                (_, _, _) -> Optional.of(server.address()), _ -> Optional.empty(), _ -> Set.of());
         try (IngressProxy proxy =
                 new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
                         Optional.empty()), HttpPorts.STANDARD, List::of, TransparentReturnPath.NONE)) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.node.PlacementFailure;
 import dev.mure.manager.planning.node.ReservedPorts;
 import dev.mure.manager.planning.scheduler.RejectedNode;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
@@ -12,6 +13,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.UpdateConfig;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -48,16 +50,21 @@ final class PortAdvice {
     }
 
     /**
-     * Advises on a task that is unschedulable because of a host port. A service that conflicts with itself has more
-     * tasks than nodes; a service that conflicts with another one should use the next free port.
+     * Advises on a task that is unschedulable because of a host port. A service that conflicts with itself starts
+     * first, or has more tasks than nodes; a service that conflicts with another one should use the next free port.
      */
     Advice forUnschedulable(Service service, Task task, List<RejectedNode> suitable) {
         List<RejectedNode> taken =
                 suitable.stream().filter(node -> node.failure() == PlacementFailure.HOST_PORT).toList();
+        if (isHeldByOldTask(task, taken)) {
+            boolean rollback = state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
+            return new Advice("use the order auto or stop-first: with start-first, the old task keeps the port",
+                    "mure service update " + (rollback ? "--rollback-order" : "--update-order") + " auto "
+                            + service.getName());
+        }
         boolean heldByOwnTasks = taken.stream()
                 .flatMap(rejected -> state.tasksOnNode(rejected.node().getId()).stream())
-                .filter(other -> TaskStates.occupiesNode(other)
-                        && !Collections.disjoint(state.demandOf(other).ports(), state.demandOf(task).ports()))
+                .filter(other -> TaskStates.occupiesNode(other) && sharePort(other, task))
                 .allMatch(holder -> holder.getServiceId().equals(service.getId()));
         if (heldByOwnTasks && service.hasReplicated()) {
             return new Advice("add a node, or run no more tasks than nodes: only one task per node can use the port",
@@ -70,6 +77,20 @@ final class PortAdvice {
                 .map(port -> new Advice("publish another port",
                         publishCommand(port, nextFreePort(port, suitable), service.getName())))
                 .orElseGet(() -> new Advice("publish another port", ""));
+    }
+
+    /** True if a start-first rollout keeps the task from taking over the port of the task that it replaces. */
+    private boolean isHeldByOldTask(Task task, List<RejectedNode> taken) {
+        boolean startsFirst = state.rollout(task.getServiceId())
+                .flatMap(rollout -> RolloutStates.progressOf(rollout, task.getSlot()))
+                .filter(slot -> slot.getOrder() == UpdateConfig.Order.START_FIRST).isPresent();
+        return startsFirst && state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+                .filter(old -> TaskStates.occupiesNode(old) && sharePort(old, task))
+                .anyMatch(old -> taken.stream().anyMatch(rejected -> rejected.node().getId().equals(old.getNodeId())));
+    }
+
+    private boolean sharePort(Task first, Task second) {
+        return !Collections.disjoint(state.demandOf(first).ports(), state.demandOf(second).ports());
     }
 
     private int nextFreePort(PortConfig port, List<RejectedNode> nodes) {

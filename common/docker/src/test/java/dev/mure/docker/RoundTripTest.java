@@ -57,6 +57,17 @@ class RoundTripTest {
     }
 
     @Test
+    void keepsADrainPeriodOfZero() throws InvalidFieldException {
+        ServiceSpec stored =
+                STORED.toBuilder().clearEndpoint().mergeFrom(spec("endpoint { mode: VIP drain_period {} }")).build();
+        ServiceSpec shown = RoundTrip.toDocker(stored, 4);
+        String json = JsonTreeWriter.compact(ServiceDocument.spec(shown));
+
+        assertThat(json).doesNotContain("DrainPeriod");
+        assertThat(RoundTrip.fromDocker(stored, shown, read(json))).isEqualTo(stored);
+    }
+
+    @Test
     void keepsDomainsSharesAndTheProbeUntilATestReplacesIt() throws InvalidFieldException {
         ServiceSpec stored = STORED.toBuilder().mergeFrom(spec("""
                 task { container { health { retries: 3 probe { port: 80 http_path: '/up' } } } }

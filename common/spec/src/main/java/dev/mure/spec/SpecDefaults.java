@@ -130,10 +130,6 @@ public final class SpecDefaults {
             builder.setMode(EndpointSpec.Mode.VIP);
         }
         builder.clearDomains().addAllDomains(DomainDefaults.complete(endpoint.getDomainsList()));
-        // With a domain, 0 differs from the default.
-        if (endpoint.getDomainsCount() == 0 && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance())) {
-            builder.clearDrainPeriod();
-        }
         return builder.build();
     }
 

@@ -184,7 +184,7 @@ class DomainSpecTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                       |                                          | 0     | false
-                      | endpoint { drain_period {} }             | 0     | false
+                      | endpoint { drain_period {} }             | 0     | true
             a.test:80 |                                          | 30000 | false
             a.test:80 | endpoint { drain_period {} }             | 0     | true
             a.test:80 | endpoint { drain_period { seconds: 5 } } | 5000  | true

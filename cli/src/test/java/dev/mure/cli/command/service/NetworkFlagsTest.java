@@ -109,7 +109,7 @@ class NetworkFlagsTest extends TestWithManager {
     void setsTheDrainPeriod() throws IOException {
         assertThat(create("--drain-period 1m30s").getEndpoint())
                 .isEqualTo(EndpointSpec.newBuilder().setDrainPeriod(SampleViews.seconds(90)).build());
-        assertThat(create("--drain-period 0s").hasEndpoint()).isFalse();
+        assertThat(create("--drain-period 0s").getEndpoint().hasDrainPeriod()).isTrue();
     }
 
     @Test

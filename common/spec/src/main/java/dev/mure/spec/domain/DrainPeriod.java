@@ -6,7 +6,8 @@ import dev.mure.v1.EndpointSpec;
 
 /**
  * Computes the drain period of a service: the value in its spec, otherwise a default that lets the requests to its
- * domains finish. The default is never stored, so it ends with the last domain.
+ * domains finish. The default is never stored, so it ends with the last domain. Managers give single
+ * tasks another default, depending on their successors.
  */
 public final class DrainPeriod {
 

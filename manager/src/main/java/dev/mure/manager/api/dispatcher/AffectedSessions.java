@@ -7,6 +7,7 @@ import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.DomainReadiness;
+import dev.mure.manager.planning.traffic.TaskDrains;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -133,7 +134,7 @@ final class AffectedSessions {
         }
     }
 
-    /** The drain period of a stopping task depends on its service's other tasks, and on their nodes. */
+    /** The drain period of a stopping task depends on its service's rollout and other tasks, and on their nodes. */
     private void addLeavingTasks(ClusterState before, ClusterState after, StateDelta delta) {
         Set<String> serviceIds = new HashSet<>();
         for (Task task : after.leavingTasks()) {
@@ -141,6 +142,9 @@ final class AffectedSessions {
                 addTask(task); // The settled routes may have been replaced.
             } else if (!delta.nodes().isEmpty() || delta.services().contains(task.getServiceId())) {
                 serviceIds.add(task.getServiceId());
+                if (TaskDrains.hasStartFirstDefault(before, task) != TaskDrains.hasStartFirstDefault(after, task)) {
+                    addTask(task);
+                }
             }
         }
         for (String serviceId : serviceIds) {

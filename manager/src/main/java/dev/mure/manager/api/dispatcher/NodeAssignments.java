@@ -1,15 +1,17 @@
 package dev.mure.manager.api.dispatcher;
 
+import com.google.protobuf.Duration;
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DomainReadiness;
 import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.TaskDrains;
 import dev.mure.manager.planning.traffic.TaskTargets;
 import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.limits.MessageChunks;
@@ -17,7 +19,6 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.Cluster;
@@ -214,9 +215,6 @@ final class NodeAssignments {
         state.revision(task.getServiceId(), task.getRevision())
                 .ifPresent(revision -> assignment.setSpec(ExpandedSpec.of(state, task))
                         .setImageDigest(revision.getImageDigest()));
-        if (BlockingStops.isBlocking(state, task)) {
-            assignment.setDrainPeriod(BlockingStops.DRAIN_PERIOD);
-        }
         if (ExpandedSpec.hasTemplateFiles(assignment.getSpec().getContainer())) {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
             assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));
@@ -245,8 +243,9 @@ final class NodeAssignments {
             DomainReadiness readiness = new DomainReadiness(state, service);
             assignment.addAllDomainPorts(readiness.probedPorts(task)).addAllAwaitedPorts(readiness.awaitedPorts(task));
         }
-        if (DrainPeriod.millis(endpoint) > 0) {
-            assignment.setDrainPeriod(DrainPeriod.of(endpoint));
+        Duration drainPeriod = TaskDrains.period(state, service, task);
+        if (Durations.isPositive(drainPeriod)) {
+            assignment.setDrainPeriod(drainPeriod);
         }
     }
 

@@ -15,11 +15,11 @@ import java.util.List;
  */
 public final class BlockingStops {
 
-    public static final Duration DRAIN_PERIOD = Durations.fromSeconds(5);
+    static final Duration DRAIN_PERIOD = Durations.fromSeconds(5);
 
     private BlockingStops() {}
 
-    public static boolean isBlocking(ClusterState state, Task task) {
+    static boolean isBlocking(ClusterState state, Task task) {
         return holdsUpSuccessor(state, task) && state.service(task.getServiceId())
                 .filter(service -> hasDefaultDrainPeriod(service) && !isServing(state, service))
                 .isPresent();

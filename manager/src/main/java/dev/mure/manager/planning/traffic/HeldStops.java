@@ -4,7 +4,6 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
-import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DelayedService;
 import dev.mure.v1.DesiredState;
@@ -24,8 +23,10 @@ import java.util.stream.Collectors;
  */
 public final class HeldStops {
 
-    /** Maximum state time for which a node that does not acknowledge the routes can hold a stop. */
+    /** Maximum state time for which a connected node that does not acknowledge the routes can hold a stop. */
     public static final long MAX_HOLD_MILLIS = 5_000;
+    /** The same for a node whose session has closed: its kernel uses the old routes until its agent is back. */
+    static final long MAX_RECONNECT_HOLD_MILLIS = 15_000;
     /** Time that agents give a process to accept the connections that have already reached it. */
     private static final long ACCEPT_GRACE_MILLIS = 3_000;
     private static final Comparator<DelayedService> BY_SERVICE = Comparator.comparing(DelayedService::getServiceId);
@@ -94,7 +95,7 @@ public final class HeldStops {
     private static String drainReason(ClusterState state, Task task) {
         long remainingMillis = task.getLeaving().getClockMillis() + MAX_HOLD_MILLIS - state.clockMillis();
         return state.service(task.getServiceId())
-                .map(service -> DrainPeriod.of(service.getEndpoint()))
+                .map(service -> TaskDrains.period(state, service, task))
                 .filter(period -> task.hasLeaving() && TaskStates.isRunning(task)
                         && Durations.isPositive(period) && remainingMillis + Durations.toMillis(period) > 0)
                 .map(_ -> "stops when its connections have closed, or its drain period has ended")
@@ -110,13 +111,14 @@ public final class HeldStops {
         EndpointSpec endpoint = service.getEndpoint();
         boolean isRouted = TaskStates.hasIngress(endpoint) || service.getVirtualIpsCount() > 0
                 || endpoint.getMode() == EndpointSpec.Mode.DNSRR;
-        return ShutdownDelay.millis(service)
-                + (isRouted
-                        ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + DrainPeriod.millis(endpoint)
-                        : 0);
+        long delay = ShutdownDelay.millis(service);
+        // A shutdown delay makes even an unrouted task wait for the routes.
+        return isRouted || delay > 0
+                ? delay + MAX_RECONNECT_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + TaskDrains.maxMillis(service)
+                : 0;
     }
 
-    static SettledRoutes settledRoutes(ClusterState state) {
+    public static SettledRoutes settledRoutes(ClusterState state) {
         return state.cluster().map(Cluster::getSettledRoutes).orElseGet(SettledRoutes::getDefaultInstance);
     }
 }

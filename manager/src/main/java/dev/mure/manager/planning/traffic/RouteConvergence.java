@@ -2,6 +2,7 @@ package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.SettledRoutes;
@@ -59,28 +60,51 @@ public final class RouteConvergence {
         List<Node> nodes = state.nodes().stream().filter(TaskStates::isProxying).toList();
         long ackedByAll = nodes.stream().mapToLong(ackedIndex).min().orElse(state.index());
         long stableIndex = Math.min(ackedByAll, advanceStableIndex(ackedByAll, nowMillis));
-        long index = HeldStops.settledRoutes(state).getIndex();
+        SettledRoutes previous = HeldStops.settledRoutes(state);
+        long index = previous.getIndex();
         long oldestHeldVersion = Long.MAX_VALUE;
         long oldestHeldSince = nowMillis;
         for (Task task : held) {
             long version = task.getLeaving().getVersion();
             long since = task.getLeaving().getClockMillis();
-            if (version <= stableIndex || nowMillis - since >= HeldStops.MAX_HOLD_MILLIS) {
+            if (version <= stableIndex || hasTimedOut(task.getLeaving(), nodes, ackedIndex, nowMillis)) {
                 index = Math.max(index, version);
             } else if (version < oldestHeldVersion) {
                 oldestHeldVersion = version;
                 oldestHeldSince = since;
             }
         }
-        SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index);
+        SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index)
+                .addAllTimedOutNodeIds(index == previous.getIndex()
+                        ? previous.getTimedOutNodeIdsList()
+                        : nodesBehind(index, nodes, ackedIndex));
         // In a large cluster, the routes may not even have been sent after a second.
         if (nowMillis - oldestHeldSince >= Math.max(SLOW_ACK_MILLIS, 2 * RouteUrgency.maxDelayMillis(state))) {
-            long awaitedIndex = oldestHeldVersion;
-            nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < awaitedIndex).map(Node::getId)
-                    .limit(MAX_AWAITED_NODES)
-                    .forEach(settled::addAwaitedNodeIds);
+            settled.addAllAwaitedNodeIds(nodesBehind(oldestHeldVersion, nodes, ackedIndex));
         }
         return settled.build();
+    }
+
+    private static List<String> nodesBehind(long index, List<Node> nodes, ToLongFunction<Node> ackedIndex) {
+        return nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < index).map(Node::getId)
+                .limit(MAX_AWAITED_NODES).toList();
+    }
+
+    private static boolean hasTimedOut(Leaving leaving, List<Node> nodes, ToLongFunction<Node> ackedIndex,
+            long nowMillis) {
+        long heldMillis = nowMillis - leaving.getClockMillis();
+        if (heldMillis < HeldStops.MAX_HOLD_MILLIS) {
+            return false;
+        }
+        for (Node node : nodes) {
+            // An agent that has just returned has yet to apply the routes.
+            boolean wasAway = node.getSession().getLostClockMillis() > 0
+                    || node.getSession().getOpenedClockMillis() > leaving.getClockMillis();
+            if (wasAway && ackedIndex.applyAsLong(node) < leaving.getVersion()) {
+                return heldMillis >= HeldStops.MAX_RECONNECT_HOLD_MILLIS;
+            }
+        }
+        return true;
     }
 
     /**

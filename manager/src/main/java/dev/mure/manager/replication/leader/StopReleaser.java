@@ -41,7 +41,15 @@ public final class StopReleaser extends LeaderTask {
         acks.pruneRemovedNodes(current);
         Decision<Boolean> release =
                 (pending, now) -> DecisionResult.of(List.of(RouteConvergence.mutation(pending, settled.get(), now)));
-        if (tryCommit(release, COMMIT_TIMEOUT).isPresent() && settled.get().getAwaitedNodeIdsCount() > 0) {
+        if (tryCommit(release, COMMIT_TIMEOUT).isEmpty()) {
+            return;
+        }
+        if (settled.get().getTimedOutNodeIdsCount() > 0
+                && settled.get().getIndex() > HeldStops.settledRoutes(current).getIndex()) {
+            log.warn("Task stops released although nodes may still forward connections to them: {}",
+                    String.join(", ", settled.get().getTimedOutNodeIdsList()));
+        }
+        if (settled.get().getAwaitedNodeIdsCount() > 0) {
             log.info("Task stops held for nodes that still forward connections to them: {}",
                     String.join(", ", settled.get().getAwaitedNodeIdsList()));
         }

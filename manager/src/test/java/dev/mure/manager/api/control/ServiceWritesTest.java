@@ -238,6 +238,7 @@ class ServiceWritesTest extends ControlApiFixture {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
         ServiceSpec.Builder changed = SpecSamples.redis("redis", "redis:3.0.6").toBuilder();
         changed.getEndpointBuilder().setDrainPeriod(seconds(0));
+        assertThat(update(changed.build()).getEffect()).isEqualTo(Effect.SPEC_CHANGED);
         assertThat(update(changed.build()).getEffect()).isEqualTo(Effect.UNCHANGED);
         changed.getEndpointBuilder().setDrainPeriod(seconds(30));
         UpdateServiceResponse response = update(changed.build());

@@ -9,6 +9,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
@@ -124,6 +125,7 @@ class RouteConvergenceTest {
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(awaitedNodes()).containsExactly("n1", "n2");
+        assertThat(timedOutNodes()).containsExactly("n2");
         ackedIndexes.put("n1", secondStopIndex);
         ackedIndexes.put("n2", secondStopIndex);
         assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
@@ -137,7 +139,7 @@ class RouteConvergenceTest {
         long defaultMillis = HeldStops.maxStopDelayMillis(web);
         web = web.toBuilder().setEndpoint(web.getEndpoint().toBuilder().setDrainPeriod(Durations.fromSeconds(90)))
                 .build();
-        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(defaultMillis + 90_000);
+        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(defaultMillis - 5_000 + 90_000);
         state.apply(Mutation.newBuilder().setPutService(web).build());
         assertThat(problem("t1")).isEmpty();
         long stopIndex = stop("t1");
@@ -154,6 +156,52 @@ class RouteConvergenceTest {
 
     private String problem(String task) {
         return new TaskProblem(state.current()).describe(state.current().task(task).orElseThrow());
+    }
+
+    @Test
+    void waitsLongerForANodeWhoseSessionHasClosed() {
+        closeSession("n2");
+        ackedIndexes.put("n1", stop("t1"));
+        advance(14_999);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(1);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(timedOutNodes()).containsExactly("n2");
+        assertThat(HeldStops.maxStopDelayMillis(state.current().service("web").orElseThrow()))
+                .as("the hold, the start-first drain and the accept queue").isEqualTo(15_000 + 5_000 + 3_000);
+    }
+
+    @Test
+    void waitsUntilAReturnedAgentHasAppliedTheRoutes() {
+        long stopIndex = stop("t1");
+        ackedIndexes.put("n1", stopIndex);
+        closeSession("n2");
+        advance(8_000);
+        state.apply(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n2").setSessionId("next")
+                .setDescription(state.current().node("n2").orElseThrow().getDescription())).build());
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        ackedIndexes.put("n2", stopIndex);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(timedOutNodes()).isEmpty();
+    }
+
+    @Test
+    void aSessionThatClosesAfterItsAcknowledgementDoesNotProlongTheHold() {
+        ackedIndexes.put("n2", stop("t1"));
+        closeSession("n2");
+        advance(HeldStops.MAX_HOLD_MILLIS);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(timedOutNodes()).containsExactly("n1");
+    }
+
+    private void closeSession(String node) {
+        advance(1);
+        state.apply(Mutation.newBuilder()
+                .setLoseSession(LoseSession.newBuilder().setNodeId(node).setSessionId(node)).build());
+    }
+
+    private List<String> timedOutNodes() {
+        return HeldStops.settledRoutes(state.current()).getTimedOutNodeIdsList();
     }
 
     @Test

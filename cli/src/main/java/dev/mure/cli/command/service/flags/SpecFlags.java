@@ -1,6 +1,5 @@
 package dev.mure.cli.command.service.flags;
 
-import com.google.protobuf.Duration;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
@@ -219,7 +218,7 @@ public final class SpecFlags {
         EndpointSpec endpoint = spec.getEndpoint();
         return endpoint.getPortsCount() == 0 && endpoint.getDomainsCount() == 0
                 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
-                && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
+                && !endpoint.hasDrainPeriod() && !endpoint.hasShutdownDelay()
                         ? spec.clearEndpoint().build()
                         : spec.build();
     }

@@ -53,8 +53,8 @@ public final class SpecTable {
             FieldFlag.of("--stop-grace-period", "DURATION", "Time between the stop signal and SIGKILL. Default 10s.",
                     "task.container.stop_grace_period"),
             FieldFlag.of("--drain-period", "DURATION",
-                    "Maximum time to drain a task's open connections before its stop signal. Default 0s, or 30s"
-                            + " with a domain.",
+                    "Maximum time to drain a task's open connections before its stop signal. Default 30s with a"
+                            + " domain, else 5s with start-first, else 0s.",
                     "endpoint.drain_period"),
             FieldFlag.of("--shutdown-delay", "DURATION",
                     "How long a task keeps serving after it is removed from load balancing, for proxies that poll."

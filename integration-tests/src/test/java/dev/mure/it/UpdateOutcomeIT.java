@@ -58,6 +58,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("clients")
 class UpdateOutcomeIT {
 
+    private static final String RELEASE_WITHOUT_OUTCOMES = "6d00719df517";
+
     private static final String PAGE = "reference/details/api-details.md";
     private static final Duration TIMEOUT = ExternalProject.TIMEOUT;
     private static final int SCALED_REPLICAS = 4;
@@ -153,9 +155,9 @@ class UpdateOutcomeIT {
     }
 
     @Test
-    void theCliAndTheJavaClientFallBackWithThePreviousRelease() throws Exception {
+    void theCliAndTheJavaClientFallBackWithAnOlderRelease() throws Exception {
         try (ClusterHarness previous = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(),
-                new Network.Loopback(), PreviousVersion.distribution(PreviousVersion.commits().getLast()))) {
+                new Network.Loopback(), PreviousVersion.distribution(RELEASE_WITHOUT_OUTCOMES))) {
             cluster = previous;
             clients = List.of(Client.CLI, Client.JAVA);
             for (Scenario scenario : List.of(Scenario.REPEATED_CALL, Scenario.FAILED_JOB, Scenario.SCALING)) {

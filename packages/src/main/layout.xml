@@ -4,7 +4,12 @@
   <target name="all">
     <property name="home" location="${root}/usr/lib/mure" />
     <property name="distribution" location="${basedir}/../cli/target/mure" />
-    <delete dir="${root}" />
+    <!-- Keeps the AOT caches of the last build, which `mure aot-cache` replaces unless they still fit. -->
+    <mkdir dir="${home}" />
+    <exec executable="find" failonerror="true">
+      <arg value="${root}" />
+      <arg line="( ! -type d ! -name *.aot -o -empty ) -delete" />
+    </exec>
     <copy todir="${home}" preservelastmodified="true">
       <fileset dir="${distribution}" excludes="lib/*.aot,sources" />
       <fileset dir="${basedir}/src/main" includes="bin/*" />

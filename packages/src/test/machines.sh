@@ -59,13 +59,13 @@ reconnect() { on "$1" 'ip link set host0 up'; }
 create_base() {
     local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io
     packages+=,conntrack,wireguard-tools,wireguard-go,rsync,restic,ca-certificates,keepalived,openssh-server
-    local units=$base/etc/systemd/system
-    if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
-        step 'a small Debian'
-        rm -rf "$base"
-        debootstrap --variant=minbase --include=$packages bookworm "$base" >/dev/null
-        echo $packages >"$base/complete"
-    fi
+    local units=$base/etc/systemd/system debian
+    step 'a small Debian'
+    # In a mount namespace, so that an interrupted run leaves no mounts in the cache.
+    debian=$(../.ci/cached "bookworm-$(sha256sum <<<$packages | cut -c 1-12)" \
+        unshare --mount sh -c "debootstrap --variant=minbase --include=$packages bookworm root >/dev/null")
+    rm -rf "$base"
+    cp -a "$debian/root" "$base"
     cat >"$units/orders.service" <<'UNIT'
 [Service]
 ExecStart=/usr/local/bin/orders

@@ -1,11 +1,15 @@
 package dev.mure.it.cluster;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mure.lab.Distribution;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,10 +36,14 @@ public final class PreviousVersion {
     public static Distribution distribution(String commit) {
         try {
             Path directory = build(commit);
-            // The first release stores AOT caches in the user's cache directory, and without `off` may create one
-            // during a test.
-            return Distribution.in(directory,
-                    Map.of("XDG_CACHE_HOME", directory.resolveSibling("aot").toString(), "MURE_AOT", "off"));
+            // Other runs share the directory, and older releases create their AOT caches without a lock.
+            try (FileChannel lockFile = FileChannel.open(directory.resolveSibling("aot.lock"), CREATE, WRITE);
+                    FileLock _ = lockFile.lock()) {
+                // The first release stores AOT caches in the user's cache directory, and without `off` may create one
+                // during a test.
+                return Distribution.in(directory,
+                        Map.of("XDG_CACHE_HOME", directory.resolveSibling("aot").toString(), "MURE_AOT", "off"));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -48,6 +49,7 @@ final class FaultRounds {
     private final ClusterHarness cluster;
     private final Network network;
     private final RegisterClients.Workload workload;
+    private final Random seeds = new Random(Long.getLong("mure.seed", 1));
 
     /** The cluster must have three managers and at least one agent. */
     FaultRounds(ClusterHarness cluster, Network network) {
@@ -68,22 +70,24 @@ final class FaultRounds {
     /** Runs one round with an arbitrary disruption, such as an operator's action. */
     int run(String name, Runnable disruption) {
         String id = name + "-" + ROUNDS.incrementAndGet();
+        // Not from the id, which depends on the rounds of other tests.
+        long seed = seeds.nextLong() + name.hashCode();
         if (network instanceof Network.Loopback) {
-            return run(id, disruption, Optional.empty());
+            return run(id, seed, disruption, Optional.empty());
         }
         // Also removed after a failure, because the next round needs its port.
         try (PublishedService published = PublishedService.start(cluster, network, "answering-in-" + id)) {
-            return run(id, disruption, Optional.of(published));
+            return run(id, seed, disruption, Optional.of(published));
         }
     }
 
-    private int run(String id, Runnable disruption, Optional<PublishedService> published) {
+    private int run(String id, long seed, Runnable disruption, Optional<PublishedService> published) {
         ObservedService bystander = startService("bystander-of-" + id);
         ObservedService service = startService(id);
         List<Task> before = service.tasks();
         Map<String, SortedSet<Long>> bystanderProcesses = bystander.processes();
         int checkedCalls;
-        try (RegisterClients clients = RegisterClients.start(cluster, id, workload)) {
+        try (RegisterClients clients = RegisterClients.start(cluster, id, seed, workload)) {
             cluster.control().update(service.name(), current -> Specs.withImage(current, NEW_IMAGE));
             inject(disruption);
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);

@@ -51,7 +51,7 @@ final class RegisterClients implements AutoCloseable {
         this.workload = workload;
     }
 
-    static RegisterClients start(ClusterHarness cluster, String id, Workload workload) {
+    static RegisterClients start(ClusterHarness cluster, String id, long seed, Workload workload) {
         RegisterClients group = new RegisterClients(cluster, workload);
         for (int i = 0; i < REGISTERS; i++) {
             Register register = new Register("register-" + i + "-" + id);
@@ -60,7 +60,7 @@ final class RegisterClients implements AutoCloseable {
             group.registers.add(register);
         }
         for (int number = 0; number < CLIENTS; number++) {
-            RandomClient client = group.new RandomClient(number, new Random(id.hashCode() + number));
+            RandomClient client = group.new RandomClient(number, new Random(seed + number));
             group.clients.add(Thread.ofVirtual().name("register-client-" + number).start(client));
         }
         return group;

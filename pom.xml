@@ -123,7 +123,7 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
 
     <!-- Test groups that a plain build leaves out:
-           ci         in every run of .ci/run
+           ci         in every run of .ci/run, even if their class is long
            long       in the part of .ci/run that has their subject
            benchmark  print measurements, and run only by hand, with -Pbenchmarks
          To run such a test by name, add -DexcludedGroups=. Properties given to Maven reach the tests: -Dmure.docker=required fails

@@ -15,7 +15,7 @@
   </description>
 
   <properties>
-    <!-- Most tests spend their time waiting for elections. -->
+    <!-- The long tests of Raft spend much of their time waiting for elections. -->
     <test.classes.at.once>6</test.classes.at.once>
   </properties>
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the AOT caches. An unusable cache causes no error message, but slows down every start. */
 @Timeout(60)
-@Tag("ci")
+@Tag("long")
 @Tag("clients")
 class AotCacheIT {
 

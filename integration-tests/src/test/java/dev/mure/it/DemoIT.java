@@ -44,6 +44,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("ci")
     void runsToCompletionWithoutLosingARequest() {
         RunningCli demo = mure.start("demo");
         Path directory = awaitDirectory();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs the tutorial with real containers, and checks after each step that the engine matches the cluster state. */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class DockerTutorialIT {
 

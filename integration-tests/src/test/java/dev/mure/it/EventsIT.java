@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the event stream while managers are killed. */
-@Tag("ci")
+@Tag("long")
 @Tag("monitoring")
 @Order(SharedCluster.POOLED_ORDER)
 class EventsIT {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the metrics, health endpoints and request logs of three managers. */
-@Tag("ci")
+@Tag("long")
 @Tag("monitoring")
 @Order(SharedCluster.POOLED_ORDER)
 class ObservabilityIT {

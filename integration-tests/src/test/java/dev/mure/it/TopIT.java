@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code mure top} on a real terminal, provided by {@code script}. */
-@Tag("ci")
+@Tag("long")
 @Tag("monitoring")
 @Order(SharedCluster.POOLED_ORDER)
 class TopIT {

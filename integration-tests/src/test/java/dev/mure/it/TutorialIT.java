@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Follows Docker's rolling update tutorial and the pages before and after it step by step, comparing with the
  * tutorial's output.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 @Order(SharedCluster.POOLED_ORDER)
 class TutorialIT {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-@Tag("ci")
+@Tag("long")
 @Tag("lab")
 class ClusterDirectoryTest {
     @Test

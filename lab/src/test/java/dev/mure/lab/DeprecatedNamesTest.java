@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Released classes keep working under their old names. */
 @SuppressWarnings("deprecation")
-@Tag("ci")
+@Tag("long")
 @Tag("lab")
 class DeprecatedNamesTest {
 

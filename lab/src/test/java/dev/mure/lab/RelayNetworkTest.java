@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-@Tag("ci")
+@Tag("long")
 @Tag("lab")
 class RelayNetworkTest {
     private static final int SILENCE_MILLIS = 200;

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts three managers after all their certificates have expired. */
-@Tag("ci")
+@Tag("long")
 @Tag("security")
 class ExpiredManagerCertificatesTest {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the detection of firewall faults with the real {@code nft} and {@code iptables}, in an empty namespace. */
-@Tag("ci")
+@Tag("long")
 @Tag("networks")
 class FirewallFaultsTest {
 

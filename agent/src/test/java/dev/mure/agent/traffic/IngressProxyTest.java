@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests TCP connections to published ports, over real sockets and through tunnels between agents. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("networks")
 class IngressProxyTest {
 

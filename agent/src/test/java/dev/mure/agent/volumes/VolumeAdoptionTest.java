@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a mirror becomes the volume, and what remains of a withdrawn move. */
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class VolumeAdoptionTest extends VolumeTestBase {
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that passes produce an exact copy. A plain {@code rsync --inplace} fails several of these cases silently. */
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class VolumeCopyTest extends VolumeTestBase {
 

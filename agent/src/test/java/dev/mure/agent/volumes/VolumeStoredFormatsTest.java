@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the files of moves and backups outlive an agent's version. The sample is a move before its adoption. */
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class VolumeStoredFormatsTest extends VolumeTestBase {
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests who may read a volume, and how streams and their programs end. */
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class VolumeStreamTest extends VolumeTestBase {
 

@@ -28,9 +28,14 @@ class FaultsIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
+    @Test
+    @Tag("ci")
+    void acknowledgedWritesAndRunningTasksSurviveFiveKilledLeaders() {
+        acknowledgedWritesAndRunningTasksSurvive(ManagerFault.LEADER_KILLED_FIVE_TIMES);
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"LEADER_KILLED_FIVE_TIMES", "ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS",
-        "FOLLOWER_RESTORED"})
+    @EnumSource(names = {"ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS", "FOLLOWER_RESTORED"})
     void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
         new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }

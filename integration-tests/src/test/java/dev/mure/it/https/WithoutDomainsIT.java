@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a cluster without domains does not load the code that serves them. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 @Order(SharedCluster.POOLED_ORDER)
 class WithoutDomainsIT {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that tasks are unaffected when their agent is killed and restarted. */
-@Tag("ci")
+@Tag("long")
 @Tag("nodes")
 @Order(SharedCluster.POOLED_ORDER)
 class AgentKilledIT {

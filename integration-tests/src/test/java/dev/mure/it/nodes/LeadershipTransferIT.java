@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a leader transfers leadership before a graceful shutdown. */
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class LeadershipTransferIT {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Simulates what the launcher sees on macOS: the system's name, and the places of its JDKs. */
-@Tag("ci")
+@Tag("long")
 @Tag("clients")
 class MacClientIT {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that killed managers restart with their full state, even if all are killed at the same time. */
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 @Order(SharedCluster.POOLED_ORDER)
 class ManagersKilledIT {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a real manager's ports expose to a client without a certificate. */
-@Tag("ci")
+@Tag("long")
 @Tag("security")
 @Order(SharedCluster.POOLED_ORDER)
 class EncryptedPortsIT {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the CLI through the system's ssh and a real sshd on loopback. The guide's check covers builds and groups. */
-@Tag("ci")
+@Tag("long")
 @Tag("clients")
 @Order(SharedCluster.POOLED_ORDER)
 class SshIT {

@@ -48,6 +48,7 @@ class BadReleasesIT {
     }
 
     @Test
+    @Tag("ci")
     void oneReplicaWithAVolumeThatResponds500IsRolledBackAlthoughTheLeaderDies() {
         mure.run("service", "create", "--name", "one", "--domain", "one.test:80,tls=off", "--mount",
                 "type=volume,source=one,target=/data", "--update-failure-action", "rollback", "app:good").succeeded();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the network commands from creation to removal. Tasks are plain processes, so no node joins the mesh. */
-@Tag("ci")
+@Tag("long")
 @Tag("networks")
 class NetworkCommandsIT {
 

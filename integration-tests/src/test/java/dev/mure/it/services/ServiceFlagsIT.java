@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a service's flags reach its containers, and survive an unrelated update. */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class ServiceFlagsIT {
 

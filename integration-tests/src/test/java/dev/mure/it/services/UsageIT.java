@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests end to end that the resource usage of real processes is reported by their agents, through any manager. */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 @Order(SharedCluster.POOLED_ORDER)
 class UsageIT {

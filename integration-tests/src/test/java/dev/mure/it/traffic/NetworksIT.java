@@ -47,6 +47,7 @@ class NetworksIT {
     private final MureCli mure = cluster.cli();
 
     @Test
+    @Tag("ci")
     void servicesReachEachOtherByNameFromAnyNode() {
         mure.run("network", "create", "shop").succeeded();
         mure.run("network", "create", "office").succeeded();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the schedule and the ACME client against a model of Let's Encrypt, over days of simulated time. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class AcmeStepsTest {
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Orders from Pebble, the test authority of Let's Encrypt, which here requires an external account. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class PebbleTest extends AuthorityContract {
 

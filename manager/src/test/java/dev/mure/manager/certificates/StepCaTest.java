@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Orders from Caddy's {@code acme_server}, which embeds step-ca. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class StepCaTest extends AuthorityContract {
 

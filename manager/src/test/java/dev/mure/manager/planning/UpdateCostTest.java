@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  * Fails if a planner visits all slots in every step of an update. Counts allocated bytes, which unlike time do not
  * depend on the host's load.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class UpdateCostTest {
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * -Dmure.sim.seed=N} replays one history with a readable trace.
  */
 @Tag("random")
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class BindMountSimulationTest {
 

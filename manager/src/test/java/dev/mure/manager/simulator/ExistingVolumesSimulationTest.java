@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * of the first.
  */
 @Tag("random")
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class ExistingVolumesSimulationTest {
 

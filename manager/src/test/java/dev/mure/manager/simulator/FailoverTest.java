@@ -27,6 +27,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -167,6 +168,12 @@ class FailoverTest {
 
     private static Share count(int slots) {
         return Share.newBuilder().setCount(slots).build();
+    }
+
+    @Test
+    @Tag("ci")
+    void theNewLeaderContinuesAnOrdinaryUpdate() {
+        theNewLeaderMakesTheSameDecisionsAsTheOldOne(workloads().findFirst().orElseThrow());
     }
 
     @ParameterizedTest

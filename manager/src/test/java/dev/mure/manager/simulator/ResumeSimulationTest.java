@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * readable trace.
  */
 @Tag("random")
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class ResumeSimulationTest {
 

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Simulates histories with a lasting exception in each skippable planner. {@code -Dmure.sim.skipped=N} sets how many
  * per planner.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class SkippedPlannerSimulationTest {
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how secrets and configs appear inside a container, and what remains of them on the host. */
-@Tag("ci")
+@Tag("long")
 @Tag("runtimes")
 class ContainerFilesTest {
 

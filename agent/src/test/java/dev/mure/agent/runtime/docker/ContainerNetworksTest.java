@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests containers in networks that already exist on the node. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("networks")
 class ContainerNetworksTest {
 

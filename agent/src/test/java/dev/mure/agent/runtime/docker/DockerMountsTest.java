@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mounts as seen from inside a container. */
-@Tag("ci")
+@Tag("long")
 @Tag("runtimes")
 class DockerMountsTest {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the engine and kernel options of a container, as seen from inside it. */
-@Tag("ci")
+@Tag("long")
 @Tag("runtimes")
 class DockerOptionsTest {
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests ports published on the node, on an engine with a bridge network. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("networks")
 class DockerPortsTest {
 

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Order(1)
-@Tag("ci")
+@Tag("long")
 @Tag("runtimes")
 class DockerRuntimeTest extends ContainerRuntimeContract {
 
@@ -264,7 +264,6 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    @Tag("long")
     void waitsForManyContainersConcurrently() throws Exception {
         int count = 30;
         List<ContainerRef> containers = new java.util.ArrayList<>();

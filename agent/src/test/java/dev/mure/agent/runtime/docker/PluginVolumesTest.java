@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a volume plugin receives a volume's name unchanged, whatever the name would mean in a URL. */
-@Tag("ci")
+@Tag("long")
 @Tag("volumes")
 class PluginVolumesTest {
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Loads pushed images into a real engine: the one that is first in the PATH, with its configured image store. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("ci")
+@Tag("long")
 @Tag("images")
 class PushedImagesOnEngineTest {
 

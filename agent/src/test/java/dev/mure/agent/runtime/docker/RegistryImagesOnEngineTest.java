@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the cases in which the two image stores report registry images differently, with a real engine and registry.
  * Every image shares its layer with a pushed image.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("images")
 class RegistryImagesOnEngineTest {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests pushes with the host's git, and the ways around HTTP/2 for clients that upload badly with it. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class GitPushTest extends HttpProxyFixture {
     @TempDir

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests to a domain over real sockets, with the task on another node. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class HttpProxyTest extends HttpProxyFixture {
 
@@ -420,7 +420,6 @@ class HttpProxyTest extends HttpProxyFixture {
     }
 
     @Test
-    @Tag("long")
     void aRequestWaitsLongerForATaskThanAConnectionToAPublishedPort() throws Exception {
         blockSuccessor("a");
 

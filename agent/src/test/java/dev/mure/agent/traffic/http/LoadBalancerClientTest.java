@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what load balancers and monitors in front of a node do differently from browsers. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class LoadBalancerClientTest extends HttpProxyFixture {
     private static final String HEALTH = "/.well-known/mure/health";

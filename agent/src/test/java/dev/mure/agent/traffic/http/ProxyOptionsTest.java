@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the options of a domain that change requests and responses. */
-@Tag("ci")
+@Tag("long")
 @Tag("domains")
 class ProxyOptionsTest extends HttpProxyFixture {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code mure node update --availability drain --wait}. */
-@Tag("ci")
+@Tag("long")
 @Tag("nodes")
 class DrainFollowerTest extends TestWithManager {
 

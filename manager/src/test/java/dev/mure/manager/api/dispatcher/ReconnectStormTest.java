@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * managers' timeouts and the planners are the real ones. Modelled are the network, the election, and the time that
  * handshakes and commits take.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("nodes")
 class ReconnectStormTest {
 

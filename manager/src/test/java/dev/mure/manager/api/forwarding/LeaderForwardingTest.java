@@ -187,7 +187,7 @@ class LeaderForwardingTest {
 
     /** Each probe is overdue when its response arrives, and the write outlasts all the probes that may be missed. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void forwardsNewerFeaturesToADistantLeader() throws Exception {
         AtomicInteger probes = new AtomicInteger();

@@ -66,7 +66,7 @@ import org.junit.jupiter.api.Test;
  * Tests the rate, connection and size limits of the gRPC server, over real TLS. Time advances only when a test advances
  * it.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("clients")
 class GrpcServerLimitsTest {
 

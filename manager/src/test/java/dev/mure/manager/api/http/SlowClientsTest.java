@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * Tests deliberately slow clients against a server with short timeouts. The clients send a byte periodically, so they
  * are never idle.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("clients")
 class SlowClientsTest extends HttpServerFixture {
 

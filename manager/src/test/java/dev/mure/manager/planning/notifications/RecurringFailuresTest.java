@@ -76,7 +76,7 @@ class RecurringFailuresTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Tag("monitoring")
     void aLargeServiceIsReportedOnlyAboveItsShareOfFailures() {
         web.create("v1", 100).settleFor(10_000);

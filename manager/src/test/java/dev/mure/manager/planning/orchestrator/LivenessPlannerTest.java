@@ -121,7 +121,7 @@ class LivenessPlannerTest {
     @ParameterizedTest(name = "of {0} nodes, {1} lost and {2} others reconnected: down after {3} ms")
     @CsvSource({"155, 1, 29, 5000", "155, 40, 4, 5000", "155, 1, 30, 13000", "155, 40, 5, 13000", "155, 155, 0, 9000",
         "30, 1, 29, 5000", "30, 30, 0, 5000"})
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void onlyAStormOrALostManagerOfALargeClusterExtendsTheGracePeriod(int size, int lost, int reconnected,
             long downAfterMillis) {
@@ -134,7 +134,7 @@ class LivenessPlannerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void aNewLeaderWaitsForAgentsThatHaveBackedOff() {
         Scenario cluster = Scenario.nodes(155).advance(60_000).sessionLost("n1").leaderChange();
@@ -144,7 +144,7 @@ class LivenessPlannerTest {
 
     @ParameterizedTest(name = "last worker back after {0} ms: down after {1} ms")
     @CsvSource({"3000, 6000", "8000, 9000"})
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void aDeadManagerHostWaitsOnlyAWindowAfterAllWorkersAreBack(long lastBackMillis, long downAfterMillis) {
         Scenario cluster = Scenario.nodes(155).commit(managerRole("n1")).advance(60_000);
@@ -158,7 +158,7 @@ class LivenessPlannerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void agentsThatReconnectSlowlyAfterAFailoverKeepTheirTasks() {
         Scenario web = Scenario.nodes(90).create("v1", 90).settle().advance(60_000).leaderChange();
@@ -172,7 +172,7 @@ class LivenessPlannerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Tag("nodes")
     void anEndlessReconnectStormCannotHideDeadHosts() {
         Scenario cluster = Scenario.nodes(155).advance(60_000);

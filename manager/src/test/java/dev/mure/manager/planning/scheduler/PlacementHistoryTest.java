@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks on random histories that no node is overcommitted (I14) and that no task stays pending although a node could
  * run it. All usage is recomputed from the tasks, independently of the node loads cached in the state.
  */
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 class PlacementHistoryTest {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * change and reports success.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class AddressChangeTest {
 

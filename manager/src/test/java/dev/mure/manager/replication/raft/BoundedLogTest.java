@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * member prevents the others from purging.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 public class BoundedLogTest {
 

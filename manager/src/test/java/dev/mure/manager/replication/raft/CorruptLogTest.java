@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is corrupt, the member fails to start and reports a remedy.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class CorruptLogTest {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests corruption of the term, the vote and the membership, which Ratis stores without a checksum. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class CorruptMetadataTest {
 

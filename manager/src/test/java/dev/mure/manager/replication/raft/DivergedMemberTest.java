@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reverts a member, so that the group loses an entry which another member has applied. */
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class DivergedMemberTest {
 

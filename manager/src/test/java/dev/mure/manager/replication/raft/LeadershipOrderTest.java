@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * leader that is not.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class LeadershipOrderTest {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * read barrier must not.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class LinearizableReadTest {
 

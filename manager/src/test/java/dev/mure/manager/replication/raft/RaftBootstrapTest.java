@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class RaftBootstrapTest {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Puts a follower's data directory back to an old copy, while the leader stays. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class RestoredFollowerTest {
 
@@ -108,7 +108,6 @@ class RestoredFollowerTest {
     }
 
     @Test
-    @Tag("ci")
     void isNotStalledDuringALongSnapshotTransfer() throws Exception {
         SnapshotPolicy frequent = new SnapshotPolicy(10, 64 << 10, Duration.ofHours(1), 1, 2);
         try (TestCluster cluster = new TestCluster(dir,

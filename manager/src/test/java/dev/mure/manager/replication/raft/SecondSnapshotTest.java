@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The log then starts after the second snapshot, the state ends at the first, and nothing is ever applied again.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class SecondSnapshotTest {
 

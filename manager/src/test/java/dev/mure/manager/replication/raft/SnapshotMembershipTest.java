@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * down.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class SnapshotMembershipTest {
 

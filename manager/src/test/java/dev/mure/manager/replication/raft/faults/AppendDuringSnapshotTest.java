@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * buffers. Ratis then assumed that the log ends where the snapshot does, and shut the member down at the next entry.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class AppendDuringSnapshotTest {
 

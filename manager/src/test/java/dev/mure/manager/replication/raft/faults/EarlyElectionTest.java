@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a new version of Ratis breaks the reflection in {@code ElectionControl}.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class EarlyElectionTest {
 

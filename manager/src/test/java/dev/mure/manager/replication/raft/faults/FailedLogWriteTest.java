@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @DisabledOnOs(OS.WINDOWS)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class FailedLogWriteTest {
 

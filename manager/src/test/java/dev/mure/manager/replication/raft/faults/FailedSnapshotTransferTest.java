@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * healthy.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class FailedSnapshotTransferTest {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Guards against a Ratis pitfall: a partitioned leader that is kept busy by its own writes never steps down. */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class IsolatedLeaderTest {
 

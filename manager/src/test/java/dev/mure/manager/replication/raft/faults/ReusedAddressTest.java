@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one would respond for both and count twice.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class ReusedAddressTest {
 

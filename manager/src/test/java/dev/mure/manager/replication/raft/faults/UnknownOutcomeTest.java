@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a rejected proposal does not hang.
  */
 @Timeout(120)
-@Tag("ci")
+@Tag("long")
 @Tag("raft")
 class UnknownOutcomeTest {
 

@@ -72,6 +72,14 @@ class PublishedPortsIT {
         assertNoRequestIsLost(8081, () -> mure.run("service", "update", "--force", "abrupt").succeeded());
     }
 
+    @Test
+    void aStartFirstUpdateDrainsByDefault() {
+        MureCli mure = SHARED.get().cli();
+        mure.run("service", "create", "--name", "first", "--replicas", "2", "--publish", "8089:80", "--update-order",
+                "start-first", "--update-monitor", "1s", "abrupt:1").succeeded();
+        assertNoRequestIsLost(8089, () -> mure.run("service", "update", "--force", "first").succeeded());
+    }
+
     /** With this many targets, managers delay additions and send removals in waves. */
     @Test
     void noRequestIsLostInTheWavesOfALargeService() {

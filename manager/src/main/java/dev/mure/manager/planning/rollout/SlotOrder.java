@@ -41,9 +41,9 @@ final class SlotOrder {
         }
     }
 
-    /** True if a new task that was to start first is unschedulable, and AUTO allows falling back to stop-first. */
+    /** True if a new task that was to start first is unschedulable, and the current order allows stop-first. */
     boolean mustStopFirst(Task successor) {
-        return configured == Order.AUTO && successor.getNodeId().isEmpty()
+        return configured != Order.START_FIRST && successor.getNodeId().isEmpty()
                 && !successor.getStatus().getError().isEmpty();
     }
 

@@ -14,8 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PortAdviceTest {
 
     @ParameterizedTest
-    @CsvSource({"false, update", "true, update", "false, rollback", "true, rollback"})
-    void anotherOrderUnblocksStartFirstWithAHostPort(boolean global, String kind) {
+    @CsvSource({"false, update, AUTO", "true, update, AUTO", "false, rollback, AUTO", "true, rollback, AUTO",
+            "false, update, STOP_FIRST", "true, rollback, STOP_FIRST"})
+    void anotherOrderUnblocksStartFirstWithAHostPort(boolean global, String kind, Order order) {
         Scenario web = (global ? Scenario.nodes(2).createGlobal("v1") : Scenario.nodes(2).create("v1", 2))
                 .update(spec -> spec.addPorts(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.TCP)
                         .setTargetPort(80).setPublishedPort(8080).setMode(PortConfig.PublishMode.HOST)))
@@ -32,7 +33,7 @@ class PortAdviceTest {
 
         // That command replaces the rollout's policy.
         Rollout.Builder rollout = web.rollout().toBuilder();
-        rollout.getPolicyBuilder().setOrder(Order.AUTO);
+        rollout.getPolicyBuilder().setOrder(order);
         web.commit(Mutation.newBuilder().setPutRollout(rollout)).settleFor(30_000);
         assertThat(web.countRunning("v1")).isEqualTo(2);
     }

@@ -59,6 +59,7 @@ class ProxyOptionsTest extends HttpProxyFixture {
         HttpRequest.Builder request = shop.request("/").header("Accept-Encoding", "br, gzip;q=0.5");
 
         HttpResponse<byte[]> page = client.send(request.build(), BodyHandlers.ofByteArray());
+        assertThat(page.statusCode()).as(() -> new String(page.body(), UTF_8)).isEqualTo(200);
         assertThat(page.body().length).isLessThan(PAGE.length() / 10);
         assertThat(new GZIPInputStream(new ByteArrayInputStream(page.body()))).hasContent(PAGE);
         assertThat(page.headers().map()).containsEntry("content-encoding", List.of("gzip"))

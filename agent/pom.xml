@@ -172,7 +172,7 @@
                   <goal>test</goal>
                 </goals>
                 <configuration>
-                  <test>NodeNetworksTest,ContainerNetworksTest,PushedImagesOnEngineTest,RegistryImagesOnEngineTest,EarlyChecksOnEngineTest</test>
+                  <test>NodeNetworksTest,ContainerNetworksTest,PushedImagesOnEngineTest,RegistryImagesOnEngineTest,EarlyChecksOnEngineTest,StopSignalsTest</test>
                   <systemPropertyVariables>
                     <mure.docker.api>1.48</mure.docker.api>
                     <mure.docker.store>containerd</mure.docker.store>

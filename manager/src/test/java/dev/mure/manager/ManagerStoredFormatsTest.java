@@ -64,6 +64,7 @@ import dev.mure.v1.ReplacedFile;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolledBackService;
 import dev.mure.v1.Service;
+import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.SnapshotRecord;
@@ -488,6 +489,13 @@ class ManagerStoredFormatsTest {
     void readsTheStatusOfAKilledContainer() throws Exception {
         try (InputStream in = resource("killed.container")) {
             assertThat(ContainerStatus.parseFrom(in).getKilledAfter().getSeconds()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void readsTheNodesForWhichAHoldTimedOut() throws Exception {
+        try (InputStream in = resource("timed-out.routes")) {
+            assertThat(SettledRoutes.parseFrom(in).getTimedOutNodeIdsList()).containsExactly("n2");
         }
     }
 

@@ -10,6 +10,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.spec.domain.ProtectionChange;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.DivergedNode;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Event;
@@ -25,6 +26,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
+import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Task;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.VolumeBackups;
@@ -65,6 +67,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.objects().forEach(id -> events.addAll(ofMove(id)));
         delta.objects().forEach(id -> ofBackups(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
+        events.addAll(ofTimedOutHolds());
         if (delta.cluster()) {
             events.addAll(ofLostHistory());
         }
@@ -273,6 +276,26 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         return specChanged || attributes.size() > 1
                 ? Optional.of(event("node", UPDATE, id, attributes))
                 : Optional.empty();
+    }
+
+    /** Returns an event for each node that may still forward connections to tasks whose stops were just released. */
+    private List<Event> ofTimedOutHolds() {
+        SettledRoutes old = before.cluster().orElseGet(Cluster::getDefaultInstance).getSettledRoutes();
+        SettledRoutes current = after.cluster().orElseGet(Cluster::getDefaultInstance).getSettledRoutes();
+        List<Event> events = new ArrayList<>();
+        if (current.getIndex() > old.getIndex()) {
+            for (String id : current.getTimedOutNodeIdsList()) {
+                Optional<Node> node = after.node(id);
+                if (node.isEmpty()) {
+                    continue; // Removed since the leader's check.
+                }
+                Map<String, String> attributes = nameAttributes(node.get().getName());
+                attributes.put("routes", "timed-out");
+                attributes.put("message", "tasks are stopping although this node may still send them connections");
+                events.add(event("node", UPDATE, id, attributes));
+            }
+        }
+        return events;
     }
 
     /** Returns an event for each node that has begun or ceased to count as diverged. */

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.Event;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.Label;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeDescription;
@@ -22,6 +25,7 @@ import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.Transaction;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -192,6 +196,29 @@ class RouteConvergenceTest {
         advance(HeldStops.MAX_HOLD_MILLIS);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(timedOutNodes()).containsExactly("n1");
+    }
+
+    @Test
+    void aHoldThatTimesOutCausesOneEvent() {
+        ackedIndexes.put("n1", stop("t1"));
+        advance(HeldStops.MAX_HOLD_MILLIS);
+        assertThat(eventsOfNextCheck()).singleElement().satisfies(event -> {
+            assertThat(event.getId()).isEqualTo("n2");
+            assertThat(event.getAttributesList()).extracting(Label::getValue).contains("timed-out");
+        });
+        stop("t2");
+        advance(RouteConvergence.SLOW_ACK_MILLIS);
+        assertThat(eventsOfNextCheck()).as("only the awaited nodes change").isEmpty();
+    }
+
+    private List<Event> eventsOfNextCheck() {
+        ClusterState before = state.current();
+        Mutation settle = Mutation.newBuilder().setSettleRoutes(convergence
+                .check(before, node -> ackedIndexes.getOrDefault(node.getId(), 0L), state.nowMillis()).orElseThrow())
+                .build();
+        state.apply(settle);
+        return TransactionWithEvents.of(before, Transaction.newBuilder().addMutations(settle).build(), "")
+                .transaction().getEventsList();
     }
 
     private void closeSession(String node) {

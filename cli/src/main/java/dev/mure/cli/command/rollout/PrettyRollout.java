@@ -16,6 +16,7 @@ import dev.mure.v1.RevisionView;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutView;
+import dev.mure.v1.RolloutWait;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
@@ -199,10 +200,16 @@ final class PrettyRollout {
         if (slot.getRetryClockMillis() > 0) {
             details.append(", retry in ").append(timeUntil(slot.getRetryClockMillis()));
         }
-        if (slot.getDeadlineClockMillis() > 0) {
+        if (slot.getDeadlineClockMillis() > 0 && !waitsForOldTask(slot)) {
             details.append(", deadline in ").append(timeUntil(slot.getDeadlineClockMillis()));
         }
         return details.toString();
+    }
+
+    /** Such a slot's deadline keeps moving. */
+    private boolean waitsForOldTask(SlotProgress slot) {
+        return view.getWaitsList().stream().anyMatch(wait -> wait.getSlot() == slot.getSlot()
+                && wait.getGate() == RolloutWait.Gate.OLD_TASK && wait.getUntilClockMillis() > 0);
     }
 
     private void appendWaiting() {

@@ -32,6 +32,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.RolloutView;
+import dev.mure.v1.RolloutWait;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.SetRollout;
@@ -211,6 +212,17 @@ class RolloutTest extends TestWithManager {
                 Waiting:
                   redis.4 waits for a node: no suitable node (1 node down)
                 """, ""));
+    }
+
+    @Test
+    void showsNoDeadlineWhileASlotWaitsForItsOldTask() {
+        RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder();
+        view.addWaitsBuilder().setSlot(3).setGate(RolloutWait.Gate.OLD_TASK).setUntilClockMillis(1_800_000);
+        view.getRolloutBuilder().addSlotsBuilder().setSlot(3).setStartedClockMillis(90_000)
+                .setDeadlineClockMillis(390_500);
+        stubStatus(view.build());
+
+        assertThat(mure("rollout", "status", "redis").out()).contains("redis.3").doesNotContain("deadline in");
     }
 
     @Test

@@ -15,7 +15,7 @@ class PortAdviceTest {
 
     @ParameterizedTest
     @CsvSource({"false, update, AUTO", "true, update, AUTO", "false, rollback, AUTO", "true, rollback, AUTO",
-            "false, update, STOP_FIRST", "true, rollback, STOP_FIRST"})
+        "false, update, STOP_FIRST", "true, rollback, STOP_FIRST"})
     void anotherOrderUnblocksStartFirstWithAHostPort(boolean global, String kind, Order order) {
         Scenario web = (global ? Scenario.nodes(2).createGlobal("v1") : Scenario.nodes(2).create("v1", 2))
                 .update(spec -> spec.addPorts(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.TCP)

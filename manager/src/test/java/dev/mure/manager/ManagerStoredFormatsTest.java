@@ -40,6 +40,7 @@ import dev.mure.v1.BindRecord;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
+import dev.mure.v1.DesiredState;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainSettings;
@@ -482,6 +483,13 @@ class ManagerStoredFormatsTest {
         try (InputStream slot = resource("probation.slot"); InputStream record = resource("event-horizon.record")) {
             assertThat(SlotProgress.parseFrom(slot).getOnProbation()).isTrue();
             assertThat(SnapshotRecord.parseFrom(record).getEventHorizon().getIndex()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void readsTheTimeOfAStop() throws Exception {
+        try (InputStream in = resource("stop-time.desired")) {
+            assertThat(DesiredState.parseFrom(in).getClockMillis()).isEqualTo(90_000);
         }
     }
 

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A minimal Docker Engine API client, for the calls that tests and benchmarks make directly, bypassing Mure. */
@@ -73,8 +74,10 @@ public final class EngineApi {
     }
 
     /** Creates a single-layer image from a tar archive, as {@code docker import} does. */
-    public void importImage(String repository, String tag, ByteString tar, List<String> command, int port) {
-        String changes = Stream.of("CMD " + new Gson().toJson(command), "EXPOSE " + port)
+    public void importImage(String repository, String tag, ByteString tar, List<String> command, int... ports) {
+        String changes = Stream
+                .concat(Stream.of("CMD " + new Gson().toJson(command)),
+                        IntStream.of(ports).mapToObj(port -> "EXPOSE " + port))
                 .map(change -> "&changes=" + URLEncoder.encode(change, StandardCharsets.UTF_8))
                 .collect(Collectors.joining());
         call(Request.post("/images/create?fromSrc=-&repo=" + repository + "&tag=" + tag + changes)

@@ -111,6 +111,16 @@ public final class HostImages {
         }
     }
 
+    /** Creates {@code rq:1} with the script {@code rq-image} in this module's directory. */
+    public static void createRq(EngineApi engine) {
+        List.of("rq", "gunicorn", "nginx").forEach(ThirdPartyTools::packaged);
+        try {
+            engine.importImage("rq", "1", run(List.of("./rq-image")), List.of("rq", "worker"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Creates {@code etcd:3}. Its programs are linked statically. */
     public static void createEtcd(EngineApi engine) {
         Path programs = ThirdPartyTools.program("etcd").getParent();

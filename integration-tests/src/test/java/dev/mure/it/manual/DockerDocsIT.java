@@ -55,6 +55,7 @@ class DockerDocsIT {
 
     @Test
     void eachRecipeWorksAlone() throws IOException {
+        HostImages.createRq(HOSTS.engine(NODE).api());
         ManualShell.run(cli, ManualPage.of("tutorial.md").only("With Docker").steps());
         for (ManualPage recipe : ManualPage.of("recipes.md").without("on three nodes").sections()) {
             runAndAssertCleanedUp(recipe.steps());

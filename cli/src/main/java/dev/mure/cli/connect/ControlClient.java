@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class ControlClient {
     /** The budget of one call. An election takes about a second. */
     public static final RetryBudget DEFAULT_BUDGET = RetryBudget.failFast(Duration.ofSeconds(10));
+    /** The budget of a command that follows its change. It outlasts a long election, or a manager's restart. */
+    public static final RetryBudget PROGRESS_BUDGET =
+            RetryBudget.waitForReady(Duration.ofSeconds(60)).withUnreachableTimeout(Duration.ofSeconds(3));
     /** Extra time for a manager to wait until the tasks of a just-removed service have stopped. */
     public static final Duration TASK_STOP_TIME = Duration.ofSeconds(16);
     /** Extra time for a manager to resolve an image at a registry. */
@@ -78,6 +81,15 @@ public final class ControlClient {
 
     /** @param processingTime time that the manager may need beyond the usual timeout */
     public <R extends Message> R call(Message request, R prototype, Duration processingTime) {
+        return execute(request, prototype, DEFAULT_BUDGET.plusProcessingTime(processingTime));
+    }
+
+    /** Reads the progress of a change. Until the command has made one, it fails as fast as any other call. */
+    public <R extends Message> R poll(Message request, R prototype) {
+        return execute(request, prototype, changed ? PROGRESS_BUDGET : DEFAULT_BUDGET);
+    }
+
+    private <R extends Message> R execute(Message request, R prototype, RetryBudget budget) {
         String method = MethodRules.methodOf(request);
         boolean write = false;
         if (!MethodRules.isReadOnly(method)) {
@@ -87,7 +99,7 @@ public final class ControlClient {
                 requireLeaderSupports(request);
             }
         }
-        ByteString response = send(method, ConnectCall.PROTO, request.toByteString(), write, processingTime);
+        ByteString response = send(method, ConnectCall.PROTO, request.toByteString(), write, budget);
         changed |= write;
         try {
             return parse(response, prototype);
@@ -100,7 +112,7 @@ public final class ControlClient {
     public byte[] proxy(MethodDescriptor method, byte[] json) {
         boolean resolvesImage = method.getName().equals("UpdateService") || method.getName().equals("PlanUpdate");
         return send(method.getName(), ConnectCall.JSON, ByteString.copyFrom(json), MethodRules.isMutating(method),
-                resolvesImage ? IMAGE_LOOKUP_TIME : Duration.ZERO).toByteArray();
+                DEFAULT_BUDGET.plusProcessingTime(resolvesImage ? IMAGE_LOOKUP_TIME : Duration.ZERO)).toByteArray();
     }
 
     public ControlStreams streams() {
@@ -187,8 +199,7 @@ public final class ControlClient {
         }
     }
 
-    private ByteString send(String method, String codec, ByteString request, boolean write, Duration processingTime) {
-        RetryBudget budget = DEFAULT_BUDGET.plusProcessingTime(processingTime);
+    private ByteString send(String method, String codec, ByteString request, boolean write, RetryBudget budget) {
         Retries<Endpoint> retries = newRetries(budget);
         RpcException lastError = null;
         boolean connected = false;

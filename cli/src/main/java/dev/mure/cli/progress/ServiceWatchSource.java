@@ -10,7 +10,6 @@ import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
-import dev.mure.client.transport.RetryBudget;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateOutcome;
@@ -30,10 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceWatchSource implements ProgressSource {
     /** A stream that is idle for longer than this is reopened. A new stream sends its first message immediately. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
-    /** Maximum time to retry while managers are reachable but have no leader. */
-    private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(60);
-    /** Maximum time to retry while no manager accepts connections; allows for a manager restart. */
-    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
 
     private final ControlClient client;
     private final String service;
@@ -82,8 +77,7 @@ public final class ServiceWatchSource implements ProgressSource {
     }
 
     private void read() {
-        Retries<Endpoint> retries = client
-                .newRetries(RetryBudget.waitForReady(NO_LEADER_TIMEOUT).withUnreachableTimeout(UNREACHABLE_TIMEOUT));
+        Retries<Endpoint> retries = client.newRetries(ControlClient.PROGRESS_BUDGET);
         try {
             while (!closed) {
                 try {

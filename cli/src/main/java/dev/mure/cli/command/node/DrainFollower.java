@@ -112,7 +112,7 @@ final class DrainFollower {
 
     private void requireDrained() {
         for (NodeView view : invocation.client()
-                .call(ListNodesRequest.newBuilder().addIds(id).build(), ListNodesResponse.getDefaultInstance())
+                .poll(ListNodesRequest.newBuilder().addIds(id).build(), ListNodesResponse.getDefaultInstance())
                 .getNodesList()) {
             if (view.getNode().getId().equals(id) && view.getNode().getAvailability() != Node.Availability.DRAIN) {
                 throw new CommandException(ExitCode.FAILURE,
@@ -125,7 +125,7 @@ final class DrainFollower {
     static int countTasks(Invocation invocation, String node) {
         ListTasksRequest request = ListTasksRequest.newBuilder().addNodes(node).build();
         int tasks = 0;
-        for (TaskView task : invocation.client().call(request, ListTasksResponse.getDefaultInstance()).getTasksList()) {
+        for (TaskView task : invocation.client().poll(request, ListTasksResponse.getDefaultInstance()).getTasksList()) {
             boolean terminated = task.getTask().getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
             tasks += terminated || task.getLost() ? 0 : 1;
         }
@@ -135,7 +135,7 @@ final class DrainFollower {
     private List<Explanation> explain() {
         try {
             return invocation.client()
-                    .call(ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build(),
+                    .poll(ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build(),
                             ExplainResponse.getDefaultInstance())
                     .getExplanationsList();
         } catch (ControlApiException e) {

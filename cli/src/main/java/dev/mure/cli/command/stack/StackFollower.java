@@ -7,7 +7,6 @@ import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.progress.LostTimeText;
 import dev.mure.cli.progress.RedrawnLines;
 import dev.mure.v1.ListStacksRequest;
@@ -26,7 +25,6 @@ import java.util.regex.Pattern;
 /** Shows the progress of a stack deployment or rollback, per service, until it ends. */
 final class StackFollower {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
-    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern DURATION_PATTERN = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
 
     private final Invocation invocation;
@@ -116,29 +114,10 @@ final class StackFollower {
         }
     }
 
-    /**
-     * Fetches the stack, retrying while the managers are unreachable. A timeout is reported as lost contact, because
-     * "nothing was changed" is no longer true.
-     */
     private StackView poll() {
-        TimeSource time = invocation.environment().time();
-        long startNanos = time.nanoTime();
-        while (true) {
-            try {
-                return invocation.client()
-                        .call(ListStacksRequest.newBuilder().addNames(name).build(),
-                                ListStacksResponse.getDefaultInstance())
-                        .getStacks(0);
-            } catch (CommandException e) {
-                if (!e.exitCode().equals(ExitCode.UNREACHABLE)) {
-                    throw e;
-                }
-                if (time.nanoTime() - startNanos > UNREACHABLE_TIMEOUT.toNanos()) {
-                    throw invocation.client().lostContact(String.valueOf(e.getMessage()));
-                }
-                time.sleep(POLL_INTERVAL);
-            }
-        }
+        return invocation.client()
+                .poll(ListStacksRequest.newBuilder().addNames(name).build(), ListStacksResponse.getDefaultInstance())
+                .getStacks(0);
     }
 
     /** A deployment is paused only if all services in progress are. Its message is about the first by name. */

@@ -98,7 +98,7 @@ public final class MoveFollower {
     }
 
     private GetVolumeMoveResponse get(String moveId) {
-        return invocation.client().call(GetVolumeMoveRequest.newBuilder().setMoveId(moveId).build(),
+        return invocation.client().poll(GetVolumeMoveRequest.newBuilder().setMoveId(moveId).build(),
                 GetVolumeMoveResponse.getDefaultInstance());
     }
 

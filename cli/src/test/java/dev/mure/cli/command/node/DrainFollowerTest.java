@@ -104,6 +104,17 @@ class DrainFollowerTest extends TestWithManager {
     }
 
     @Test
+    void outlastsALongElection() {
+        stubRunningTasks(1);
+        for (int i = 0; i < 80; i++) {
+            manager.reject("ListTasks", 503, "unavailable", "no leader");
+        }
+        stubRunningTasks(0);
+
+        assertThat(drain().exitCode()).isEqualTo(ExitCode.OK);
+    }
+
+    @Test
     void failsIfTheNodeIsReactivated() {
         stubRunningTasks(1);
         stubAvailability(Node.Availability.ACTIVE);

@@ -116,6 +116,17 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
+    void outlastsALongElection() {
+        stubDeploy();
+        for (int i = 0; i < 80; i++) {
+            manager.reject("ListStacks", 503, "unavailable", "no leader");
+        }
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+
+        assertThat(mure("stack", "deploy", "-c", file).exitCode()).isEqualTo(ExitCode.OK);
+    }
+
+    @Test
     void reportsAnUnknownOutcomeIfTheManagersAreLostAfterTheRequest() {
         stubDeploy();
         manager.reject("ListStacks", 503, "unavailable", "no leader");

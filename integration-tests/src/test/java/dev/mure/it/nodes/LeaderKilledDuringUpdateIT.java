@@ -55,7 +55,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void beforeTheFirstSlot() {
         killLeaderAt(Specs.service("before", OLD_IMAGE, REPLICAS), _ -> {});
     }
@@ -83,7 +83,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void whileTheNewTaskStarts() {
         // Pausing the agents holds the new task between ASSIGNED and RUNNING.
         List<MureProcess> agents = SHARED.get().agents();
@@ -104,7 +104,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void duringTheUpdateDelay() {
         ServiceSpec spec = Specs.withDelay(Specs.service("delay", OLD_IMAGE, REPLICAS), 2000);
         killLeaderAt(spec, service -> {
@@ -115,7 +115,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void duringTheMonitorPeriod() {
         ServiceSpec spec = Specs.withMonitor(Specs.service("monitor", OLD_IMAGE, REPLICAS), 3000);
         killLeaderAt(spec, service -> {

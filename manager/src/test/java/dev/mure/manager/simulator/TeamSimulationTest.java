@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * history that has failed, copy its commands to {@code team-histories.txt}.
  */
 @Isolated("runs its histories on all cores")
-@Tag("ci")
+@Tag("long")
 @Tag("services")
 @Tag("random")
 class TeamSimulationTest {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** The host's interfaces and routes, as reported by {@code ip}. Pure. */
 record HostNetworkState(List<Link> links, List<HostRoute> routes) {
@@ -25,6 +26,8 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
      * A route with a shorter prefix is treated as a default route, such as those that VPNs add alongside the real one.
      */
     private static final int MIN_FOREIGN_PREFIX = 8;
+
+    private static final Pattern INTERFACE_INDEX = Pattern.compile("if\\d+");
 
     /**
      * A network interface.
@@ -55,10 +58,20 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
             array(links).forEach(link -> parsed.add(link(link.getAsJsonObject())));
             List<HostRoute> parsedRoutes = new ArrayList<>();
             array(routes).forEach(route -> parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add));
+            parsedRoutes.removeIf(route -> isRemoved(route.device(), parsed));
             return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             throw new IOException("can't parse the output of `ip`: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * True if the interface was removed while {@code ip} listed its routes. It then prints the index instead of the
+     * name, so that one of our own bridges would look foreign.
+     */
+    private static boolean isRemoved(String device, List<Link> links) {
+        return INTERFACE_INDEX.matcher(device).matches()
+                && links.stream().noneMatch(link -> link.name().equals(device));
     }
 
     private static JsonArray array(String text) {

@@ -50,6 +50,17 @@ class HostNetworkStateTest {
     }
 
     @Test
+    void theRouteOfABridgeThatIsBeingRemovedIsNotForeign() throws IOException {
+        String routes = """
+                [{"dst": "10.64.0.0/18", "dev": "if5", "prefsrc": "10.64.0.129"}]
+                """;
+
+        assertThat(HostNetworkState.parse(LINKS, routes).foreignRoutes()).isEmpty();
+        assertThat(HostNetworkState.parse(LINKS.replace("eth1", "if5"), routes).foreignRoutes())
+                .as("routes of an interface that really has such a name").hasSize(1);
+    }
+
+    @Test
     void meshMtuFitsTheRouteToEveryPeer() throws IOException {
         assertThat(host().meshMtu(List.of("192.0.2.7"))).isEqualTo(1420);
         assertThat(host().meshMtu(List.of("192.0.2.7", "198.51.100.3"))).isEqualTo(1320);

@@ -19,7 +19,9 @@ import dev.mure.v1.LookUpImage;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathList;
+import dev.mure.v1.ReadinessChecked;
 import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.RunningTask;
 import dev.mure.v1.StreamOpened;
 import java.time.Duration;
 import java.util.Optional;
@@ -77,6 +79,7 @@ public final class QueryHandler {
                 case COUNT_REQUESTS ->
                         response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
                 case FIND_VOLUMES -> response.setVolumesFound(volumes.find(query.getFindVolumes(), timeout)).build();
+                case CHECK_READINESS -> response.setReadinessChecked(checkReadiness()).build();
                 case MEASURE_VOLUME, DESCRIBE_TRANSFER, LIST_SNAPSHOTS -> volumes.respond(query, timeout);
                 case KIND_NOT_SET ->
                         response.setError("this agent is too old for the query").build();
@@ -89,6 +92,11 @@ public final class QueryHandler {
                             : FailureKind.FAILURE_KIND_INFRASTRUCTURE)
                     .build();
         }
+    }
+
+    private ReadinessChecked checkReadiness() throws InterruptedException {
+        return ReadinessChecked.newBuilder().setShuttingDown(MachineState.isStopping())
+                .addAllRunningTaskIds(tasks.runningTasks().stream().map(RunningTask::getTaskId).toList()).build();
     }
 
     private void openStream(OpenStream request) throws ContainerRuntimeException, InterruptedException {

@@ -45,6 +45,7 @@ public enum Feature {
     VOLUME_ORDERS(ManagerMessage.getDescriptor(), ManagerMessage.VOLUME_ORDERS_FIELD_NUMBER),
     /** Agents check repositories, know their numbers, and spare protected snapshots. */
     VERIFIED_BACKUPS(VolumeOrder.getDescriptor(), VolumeOrder.VERIFY_FIELD_NUMBER),
+    BACKUP_MOVES(VolumeOrder.getDescriptor(), VolumeOrder.COPY_REPOSITORY_FIELD_NUMBER),
     /** Agents resolve the host names of tasks. */
     TASK_HOSTNAMES(18),
     /** Agents save the logs of all tasks that end, and filter logs. */

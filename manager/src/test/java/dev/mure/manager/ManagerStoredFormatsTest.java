@@ -47,6 +47,7 @@ import dev.mure.v1.DomainSettings;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Event;
+import dev.mure.v1.ExcludedCopy;
 import dev.mure.v1.FailureHistory;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.ImageOrigin;
@@ -75,6 +76,7 @@ import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
 import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeData;
 import dev.mure.v1.VolumeMove;
 import java.io.IOException;
 import java.io.InputStream;
@@ -460,6 +462,15 @@ class ManagerStoredFormatsTest {
         try (InputStream in = resource("replaced-file.revision")) {
             assertThat(Revision.parseFrom(in).getReplacedFilesList())
                     .containsExactly(ReplacedFile.newBuilder().setId("v2").setReplacedId("v1").build());
+        }
+    }
+
+    @Test
+    void readsASingleFileAndAnExcludedCopy() throws Exception {
+        try (InputStream path = resource("file.path"); InputStream volume = resource("excluded.volume-data")) {
+            assertThat(PathCopy.parseFrom(path).getFile()).isTrue();
+            assertThat(VolumeData.parseFrom(volume).getExcludedCopy())
+                    .isEqualTo(ExcludedCopy.newBuilder().setNodeId("n2").setClockMillis(7).build());
         }
     }
 

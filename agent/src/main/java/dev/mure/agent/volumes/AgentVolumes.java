@@ -250,7 +250,8 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
             BackupStore backups = new BackupStore(volumes, scope.clusterId(), settings);
             BeforeCommand before = new BeforeCommand(runtime, volumes, settings.beforeTimeout());
             components = Optional.of(
-                    new Components(volumes, backups, new VolumeServer(volumes, before, settings, this::requireRsync),
+                    new Components(volumes, backups,
+                            new VolumeServer(volumes, backups, before, settings, this::requireRsync),
                             new VolumeOrderRunner(this, volumes, backups, dialer, settings, results)));
         }
         return components.get();

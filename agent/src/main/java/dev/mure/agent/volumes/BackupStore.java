@@ -1,8 +1,11 @@
 package dev.mure.agent.volumes;
 
+import dev.mure.node.DurableFiles;
 import dev.mure.v1.BackupRepository;
 import dev.mure.v1.ExtractOrder;
 import dev.mure.v1.TransferProgress;
+import dev.mure.v1.VolumeOrder;
+import dev.mure.v1.VolumePassRequest;
 import dev.mure.v1.VolumeSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +14,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The backups for which this node runs restic. Each volume has a directory for its mirror, repository and cache. */
@@ -18,6 +22,8 @@ final class BackupStore {
 
     /** Each restic may take all cores, and a gigabyte of memory. */
     private static final int MAX_CONCURRENT = 2;
+    /** The file in a repository that names the move which brought it here. */
+    private static final String MOVED_BY = "mure-moved-by";
 
     private final Semaphore turns = new Semaphore(MAX_CONCURRENT, true);
     private final VolumeDirectories volumes;
@@ -57,7 +63,7 @@ final class BackupStore {
         }
     }
 
-    /** Deletes all of a volume's directory except the repositories. */
+    /** Deletes what only the volume's backup node needs. */
     void deleteMirror(String volume) throws IOException, InterruptedException {
         Path directory = root().resolve(volume);
         Mirror.deleteTree(directory.resolve("mirror"));
@@ -65,9 +71,57 @@ final class BackupStore {
     }
 
     void deleteRepository(String volume, int number) throws IOException, InterruptedException {
-        Path repository = ResticRunner.localRepository(root().resolve(volume), number);
+        Path repository = repository(volume, number);
         Files.deleteIfExists(repository.resolve("config")); // Without it, what remains is no repository.
         Mirror.deleteTree(repository);
+    }
+
+    private Path repository(String volume, int number) throws IOException {
+        return ResticRunner.localRepository(root().resolve(volume), number);
+    }
+
+    /** Returns the directory of a repository that another node may copy. */
+    Path served(String volume, int number) throws IOException {
+        Path repository = repository(volume, number);
+        if (!Files.exists(repository.resolve("config"))) {
+            throw VolumeException.permanent("repository " + repository + " has vanished");
+        }
+        return repository;
+    }
+
+    /** Copies another node's repository file by file, which preserves the snapshots' ids. Returns its number here. */
+    int copyRepository(VolumeOrder order, Function<Mirror, VolumeReader> readers)
+            throws IOException, InterruptedException {
+        String volume = order.getVolume();
+        int number = order.getCopyRepository().getFirstNumber();
+        // The managers do not know a repository from before a restore of their state, or from a cancelled move.
+        for (; Files.exists(repository(volume, number)); number++) {
+            Path movedBy = repository(volume, number).resolve(MOVED_BY);
+            if (Files.exists(movedBy) && Files.readString(movedBy).equals(order.getOperationId())) {
+                break;
+            }
+        }
+        Path repository = repository(volume, number);
+        if (!Files.exists(repository)) {
+            Mirror mirror = new Mirror(Files.createDirectories(incoming(volume).resolve("repository")));
+            inTurn(() -> readers.apply(mirror).pass(VolumePassRequest.Kind.STOPPED));
+            // Restic cannot tell that another host's locks are stale.
+            Mirror.deleteTree(mirror.data().resolve("locks"));
+            Files.createDirectory(mirror.data().resolve("locks"));
+            DurableFiles.replace(mirror.data().resolve(MOVED_BY), order.getOperationId());
+            Files.move(mirror.data(), repository, StandardCopyOption.ATOMIC_MOVE);
+        }
+        new Mirror(repository).sync();
+        return number;
+    }
+
+    private Path incoming(String volume) throws IOException {
+        return root().resolve(volume).resolve("incoming");
+    }
+
+    /** Deletes the unfinished copy of a repository. */
+    void deleteIncoming(String volume) throws IOException, InterruptedException {
+        Mirror.deleteTree(incoming(volume));
     }
 
     /** Waits until few enough other backups are at work. Restores do not wait. */

@@ -45,20 +45,23 @@ final class ServedStream {
             """;
 
     private final VolumeDirectories volumes;
+    private final BackupStore backups;
     private final VolumeSettings settings;
     private final VolumeOrder order;
     private final VolumeChannel channel;
 
-    ServedStream(VolumeDirectories volumes, VolumeSettings settings, VolumeOrder order, VolumeChannel channel) {
+    ServedStream(VolumeDirectories volumes, BackupStore backups, VolumeSettings settings, VolumeOrder order,
+            VolumeChannel channel) {
         this.settings = settings;
         this.volumes = volumes;
+        this.backups = backups;
         this.order = order;
         this.channel = channel;
     }
 
     void run(BeforeCommand before) throws IOException, ContainerRuntimeException, InterruptedException {
         VolumeFrame request = channel.receive(VolumeFrame.KindCase.PASS, VolumeFrame.KindCase.BEFORE);
-        Path data = volumes.served(order);
+        Path data = served();
         VolumeFrame.Builder response = VolumeFrame.newBuilder().setFinished(ProtoTime.toProto(Duration.ZERO));
         if (request.hasPass()) {
             response.setFinished(ProtoTime.toProto(pass(data, request.getPass())));
@@ -73,6 +76,12 @@ final class ServedStream {
             response.setBeforeError(report.error()).setBeforeWarning(report.warning());
         }
         channel.send(response);
+    }
+
+    private Path served() throws IOException, ContainerRuntimeException, InterruptedException {
+        return order.getServe().hasRepositoryNumber()
+                ? backups.served(order.getVolume(), order.getServe().getRepositoryNumber())
+                : volumes.served(order);
     }
 
     /** Returns the duration of the pause. */
@@ -118,7 +127,7 @@ final class ServedStream {
             case KIND_UNSPECIFIED, UNRECOGNIZED -> throw VolumeException.permanent("its agent is too old for the pass");
         }
         // A volume that was deleted or replaced meanwhile has emptied the mirror.
-        if (!volumes.identity(volumes.served(order)).equals(identity)) {
+        if (!volumes.identity(served()).equals(identity)) {
             throw VolumeException.retryable("volume " + order.getVolume() + " was replaced during the copy");
         }
         return pause;
@@ -211,7 +220,7 @@ final class ServedStream {
     }
 
     private void requireUnused() throws VolumeException, ContainerRuntimeException, InterruptedException {
-        if (!order.getServe().getMirror()) {
+        if (!order.getServe().getMirror() && !order.getServe().hasRepositoryNumber()) {
             volumes.requireUnused(order.getVolume());
         }
     }

@@ -41,6 +41,7 @@ final class VolumeOrderRunner {
     /** Together they take long enough for the containers of a cancelled move to be removed. */
     private static final int ATTEMPTS_BEFORE_FORCE = 8;
     private static final String BACKUP_LOCK = "backup/";
+    private static final String INCOMING_LOCK = "incoming/";
 
     private final VolumeDirectories volumes;
     private final BackupStore backups;
@@ -147,9 +148,7 @@ final class VolumeOrderRunner {
     private VolumeResult.Builder executeLocked(VolumeOrder order)
             throws IOException, ContainerRuntimeException, InterruptedException {
         requireValidName(order.getVolume());
-        String key = order.hasBackup() || order.hasVerify() || order.hasDeleteRepository()
-                ? BACKUP_LOCK + order.getVolume()
-                : volumes.mirrorName(order);
+        String key = lockKey(order);
         lock(key);
         try {
             var _ = volumes.stateDirectory(); // Tells the next agent that there may be something to clean up.
@@ -158,6 +157,15 @@ final class VolumeOrderRunner {
             unlock(key);
             cleanupRequests.release();
         }
+    }
+
+    private String lockKey(VolumeOrder order) {
+        if (order.hasCopyRepository()) {
+            return INCOMING_LOCK + order.getVolume();
+        }
+        return order.hasBackup() || order.hasVerify() || order.hasDeleteRepository()
+                ? BACKUP_LOCK + order.getVolume()
+                : volumes.mirrorName(order);
     }
 
     private VolumeResult.Builder execute(VolumeOrder order)
@@ -183,6 +191,12 @@ final class VolumeOrderRunner {
             case VERIFY -> {
                 node.requireRestic();
                 backups.verify(order.getVolume(), order.getVerify().getRepository());
+            }
+            case COPY_REPOSITORY -> {
+                node.requireRsync();
+                node.requireRestic();
+                result.setRepositoryNumber(backups.copyRepository(order,
+                        mirror -> reader(order, order.getCopyRepository().getSource(), mirror)));
             }
             case DELETE_REPOSITORY ->
                     backups.deleteRepository(order.getVolume(), order.getDeleteRepository().getRepositoryNumber());
@@ -240,7 +254,7 @@ final class VolumeOrderRunner {
     /** Locks a mirror if no order uses or needs it. */
     private synchronized boolean lockIfUnused(String key) {
         for (VolumeOrder order : orders.getOrdersList()) {
-            if (key.equals(order.hasBackup() ? BACKUP_LOCK + order.getVolume() : volumes.mirrorName(order))) {
+            if (key.equals(lockKey(order)) && !order.hasVerify() && !order.hasDeleteRepository()) {
                 return false;
             }
         }
@@ -273,13 +287,8 @@ final class VolumeOrderRunner {
         boolean clean = true;
         try {
             for (String volume : backups.list()) {
-                if (lockIfUnused(BACKUP_LOCK + volume)) {
-                    try {
-                        backups.deleteMirror(volume);
-                    } finally {
-                        unlock(BACKUP_LOCK + volume);
-                    }
-                }
+                runIfUnused(BACKUP_LOCK + volume, () -> backups.deleteMirror(volume));
+                runIfUnused(INCOMING_LOCK + volume, () -> backups.deleteIncoming(volume));
             }
             for (EngineVolume volume : volumes.host().list()) {
                 clean &= deleteIfUnused(volume, force);
@@ -288,6 +297,16 @@ final class VolumeOrderRunner {
         } catch (IOException | ContainerRuntimeException e) {
             log.debug("Cannot delete unused mirrors yet", e);
             return false;
+        }
+    }
+
+    private void runIfUnused(String key, BackupStore.Work work) throws IOException, InterruptedException {
+        if (lockIfUnused(key)) {
+            try {
+                work.run();
+            } finally {
+                unlock(key);
+            }
         }
     }
 

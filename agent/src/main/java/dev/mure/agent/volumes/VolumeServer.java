@@ -21,6 +21,7 @@ final class VolumeServer {
     private static final int MAX_STREAMS_PER_ORDER = 4;
 
     private final VolumeDirectories volumes;
+    private final BackupStore backups;
     private final BeforeCommand before;
     private final VolumeSettings settings;
     private final ToolProcess.Check supported;
@@ -32,9 +33,10 @@ final class VolumeServer {
 
     private record Admitted(VolumeOrder order, TunnelStream stream, Thread thread) {}
 
-    VolumeServer(VolumeDirectories volumes, BeforeCommand before, VolumeSettings settings,
+    VolumeServer(VolumeDirectories volumes, BackupStore backups, BeforeCommand before, VolumeSettings settings,
             ToolProcess.Check supported) {
         this.volumes = volumes;
+        this.backups = backups;
         this.before = before;
         this.settings = settings;
         this.supported = supported;
@@ -100,7 +102,7 @@ final class VolumeServer {
             try {
                 supported.run();
                 VolumeOrderRunner.requireValidName(order.getVolume());
-                new ServedStream(volumes, settings, order, channel).run(before);
+                new ServedStream(volumes, backups, settings, order, channel).run(before);
             } catch (IOException | ContainerRuntimeException e) {
                 log.info("Volume {}: not served: {}", order.getVolume(), VolumeException.of(e).reason());
                 channel.fail(VolumeException.of(e));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.features.ProtoTime;
 import dev.mure.lab.FreePorts;
 import dev.mure.v1.BackupRepository;
+import dev.mure.v1.CopyRepositoryOrder;
 import dev.mure.v1.DeleteRepositoryOrder;
 import dev.mure.v1.ServeOrder;
 import dev.mure.v1.VolumeOrder;
@@ -58,6 +59,37 @@ class ResticBackupTest extends ResticTestBase {
         await().until(() -> !Files.exists(directory.resolve("keeper/volumes/cluster/db/mirror")));
         keeper.succeed(order().setDeleteRepository(DeleteRepositoryOrder.getDefaultInstance()).build());
         assertThat(list(keeper, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
+    }
+
+    @Test
+    void aCopiedRepositoryKeepsItsSnapshotsAndOverwritesNoOther() throws Exception {
+        AgentNode source = node("source");
+        AgentNode target = node("target");
+        source.fill("echo one > file");
+        VolumeOrder serve =
+                order().setServe(ServeOrder.newBuilder().setReaderNodeId("target").setRepositoryNumber(0)).build();
+        VolumeOrder copy =
+                order().setCopyRepository(CopyRepositoryOrder.newBuilder().setSource(source.source())).build();
+        Path backups = directory.resolve("target/volumes/cluster/db");
+        source.apply(serve);
+        assertThat(target.execute(copy).getError()).endsWith("has vanished");
+        target.apply();
+        await().until(() -> !Files.exists(backups.resolve("incoming")));
+
+        VolumeSnapshot saved = snapshot(source.succeed(backup(source, LOCAL), serve(source)));
+        holdLock(directory.resolve("source/volumes/cluster/db/repository")).destroyForcibly().waitFor();
+        sh(backups, "mkdir repository; echo unknown > repository/config");
+        source.apply(serve);
+        target.restart();
+        assertThat(target.succeed(copy).getRepositoryNumber()).isEqualTo(1);
+        source.apply();
+        target.restart();
+        assertThat(target.succeed(copy).getRepositoryNumber()).as("the repeated order").isEqualTo(1);
+
+        assertThat(backups.resolve("repository/config")).hasContent("unknown");
+        assertThat(backups.resolve("repository-1/locks")).isEmptyDirectory();
+        target.succeed(extract(LOCAL.toBuilder().setNumber(1).build(), saved.getId()));
+        assertThat(target.mirror().resolve("file")).hasContent("one");
     }
 
     /** Models restic 0.18 on a host with SELinux. */

@@ -25,7 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Waits until a drained node has no tasks left, and reports why the drain is blocked. */
+/** Waits until a drained node has no tasks left and their replacements run, and reports why the drain is blocked. */
 final class DrainFollower {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     /** Minimum time without progress before the reasons are shown, because moving a task always takes some time. */
@@ -41,9 +41,7 @@ final class DrainFollower {
     private final String id;
     /** The highest number of tasks seen on the node. */
     private int total;
-    private final boolean terminal;
-    private final RedrawnLines screen;
-    private List<String> shownLines = List.of();
+    private final WaitProgress screen;
 
     /**
      * Creates a follower for a node that is being drained.
@@ -56,12 +54,11 @@ final class DrainFollower {
         this.name = name;
         this.id = id;
         this.total = total;
-        this.terminal = invocation.environment().screen().isTerminal();
-        this.screen = new RedrawnLines(invocation.out(), terminal ? invocation.environment().screen().columns() : 0);
+        this.screen = new WaitProgress(invocation);
     }
 
     /**
-     * Returns when the node has no tasks left.
+     * Returns when the node has no tasks left, and their replacements run.
      *
      * @throws CommandException if the drain makes no progress for too long, or the node's availability is changed
      */
@@ -70,19 +67,25 @@ final class DrainFollower {
     }
 
     private ExitCode watch() {
+        Replacements replacements = new Replacements(invocation);
         int lastRemaining = -1;
+        int lastStarting = 0;
         long lastChangeNanos = now();
         long lastProgressNanos = lastChangeNanos;
         while (true) {
             requireDrained();
-            int remaining = countTasks(invocation, id);
+            List<TaskView> tasks = listTasks(invocation, id);
+            replacements.observe(tasks);
+            int remaining = countLive(tasks);
+            List<String> starting = remaining == 0 ? replacements.findStarting() : List.of();
             total = Math.max(total, remaining);
-            if (remaining != lastRemaining) {
+            if (remaining != lastRemaining || starting.size() != lastStarting) {
+                lastStarting = starting.size();
                 lastRemaining = remaining;
                 lastChangeNanos = now();
                 lastProgressNanos = lastChangeNanos;
             }
-            List<String> reasons = new ArrayList<>();
+            List<String> reasons = new ArrayList<>(starting);
             if (remaining > 0 && now() - lastChangeNanos >= EXPLAIN_AFTER.toNanos()) {
                 for (Explanation explanation : explain()) {
                     if (explanation.getCause().equals(DRAIN_CAUSE)) {
@@ -93,17 +96,26 @@ final class DrainFollower {
                     }
                 }
             }
-            show("overall progress: " + (total - remaining) + " out of " + total + " tasks have left", reasons);
-            if (remaining == 0) {
+            // The count is complete only when the command returns.
+            int left = starting.isEmpty() ? total - remaining : Math.max(0, total - 1);
+            show("overall progress: " + left + " out of " + total + " tasks have left", reasons);
+            if (remaining == 0 && starting.isEmpty()) {
                 return ExitCode.OK;
             }
             if (now() - lastProgressNanos > PROGRESS_TIMEOUT.toNanos()) {
-                throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not empty: " + remaining
-                        + (remaining == 1 ? " task is" : " tasks are") + " still there, without progress for "
-                        + GoDuration.format(PROGRESS_TIMEOUT) + "; see 'mure explain " + name + "'");
+                throw timedOut(remaining, starting);
             }
             invocation.environment().time().sleep(POLL_INTERVAL);
         }
+    }
+
+    private CommandException timedOut(int remaining, List<String> starting) {
+        String stalled = "without progress for " + GoDuration.format(PROGRESS_TIMEOUT);
+        return new CommandException(ExitCode.TIMED_OUT, remaining == 0
+                ? "node " + name + " is empty, but its replacements are " + stalled + ": " + starting.getFirst()
+                        + "; see 'mure explain'"
+                : "node " + name + " is not empty: " + remaining + (remaining == 1 ? " task is" : " tasks are")
+                        + " still there, " + stalled + "; see 'mure explain " + name + "'");
     }
 
     private long now() {
@@ -123,9 +135,17 @@ final class DrainFollower {
 
     /** Counts the non-terminal tasks of a node. Lost tasks on a node that is down are not waited for. */
     static int countTasks(Invocation invocation, String node) {
+        return countLive(listTasks(invocation, node));
+    }
+
+    private static List<TaskView> listTasks(Invocation invocation, String node) {
         ListTasksRequest request = ListTasksRequest.newBuilder().addNodes(node).build();
+        return invocation.client().poll(request, ListTasksResponse.getDefaultInstance()).getTasksList();
+    }
+
+    private static int countLive(List<TaskView> views) {
         int tasks = 0;
-        for (TaskView task : invocation.client().poll(request, ListTasksResponse.getDefaultInstance()).getTasksList()) {
+        for (TaskView task : views) {
             boolean terminated = task.getTask().getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
             tasks += terminated || task.getLost() ? 0 : 1;
         }
@@ -148,23 +168,9 @@ final class DrainFollower {
     }
 
     private void show(String progress, List<String> reasons) {
-        if (invocation.flags().isSet("--quiet")) {
-            return;
-        }
         List<String> lines = new ArrayList<>();
         lines.add(progress);
         reasons.forEach(line -> lines.add("waiting: " + line));
-        if (terminal) {
-            screen.show(lines);
-            return;
-        }
-        PrintStream out = invocation.out();
-        for (String line : lines) {
-            if (!WaitReason.isAmong(line, shownLines)) {
-                out.append(line).append('\n');
-            }
-        }
-        out.flush();
-        shownLines = lines;
+        screen.show(lines);
     }
 }

@@ -9,6 +9,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveNodeRequest;
 import dev.mure.v1.RemoveNodeResponse;
+import dev.mure.v1.SoleCopy;
 import dev.mure.v1.VolumeGone;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,12 @@ final class NodeRemove implements Command {
                 }
                 for (String volume : removed.getLostBackupsList()) {
                     invocation.err().append("mure: the backups of volume " + volume + " on " + node
-                            + " were lost with it; 'mure volume backup " + volume + "' takes a new one\n");
+                            + " were lost with it; 'mure volume ls' shows its newest backup\n");
+                }
+                for (SoleCopy copy : removed.getLostList()) {
+                    if (copy.getKind() != SoleCopy.Kind.VOLUME && copy.getKind() != SoleCopy.Kind.BACKUPS) {
+                        invocation.err().append("mure: " + copy.getDescription() + " was lost with " + node + '\n');
+                    }
                 }
             } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION) {

@@ -46,7 +46,8 @@ final class NodeUpdate implements Command {
                 .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
                         + " with 1 if a task could not be rescheduled.")
                 .flag("--move-volumes",
-                        "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved.")
+                        "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved."
+                                + " Then move the backups that it holds, and warn of other data that exists only there.")
                 .flag("--wait",
                         "With --availability drain: wait until the node's tasks have left, and show what blocks"
                                 + " them.")
@@ -103,6 +104,7 @@ final class NodeUpdate implements Command {
             PlanNodeUpdateResponse plan = plan(invocation, request.build());
             if (flags.isSet("--move-volumes")) {
                 plan = new NodeVolumes(invocation, idOf(invocation, node)).printPlans(plan);
+                new RemainingData(invocation, node).printPlan();
             }
             warnings.print(invocation);
             invocation.out().append(NodePlanText.print(node, plan));
@@ -124,8 +126,14 @@ final class NodeUpdate implements Command {
         if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER) {
             RoleChange.warnIfNoManagerJoins(invocation, node, id);
         }
+        if (flags.isSet("--move-volumes")) {
+            new RemainingData(invocation, node).startMoving();
+        }
         if (flags.isSet("--wait")) {
             new DrainFollower(invocation, node, id, tasks).awaitEmpty();
+        }
+        if (flags.isSet("--move-volumes")) {
+            new RemainingData(invocation, node).awaitMoved();
         }
         return ExitCode.OK;
     }

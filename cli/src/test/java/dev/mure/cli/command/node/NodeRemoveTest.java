@@ -7,6 +7,7 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.RemoveNodeRequest;
 import dev.mure.v1.RemoveNodeResponse;
+import dev.mure.v1.SoleCopy;
 import dev.mure.v1.VolumeGone;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,18 @@ class NodeRemoveTest extends TestWithManager {
         mure: volume a was lost with n1; 'mure volume restore a' restores its newest backup
         mure: volume b was lost with n1; 'mure volume move --use-outdated b n2' returns to the outdated copy there
         """);
+    }
+
+    @Test
+    void namesLostBackupsAndImages() {
+        manager.respond("RemoveNode", RemoveNodeResponse.newBuilder().addLostBackups("a")
+                .addLost(SoleCopy.newBuilder().setKind(SoleCopy.Kind.BACKUPS).setName("a"))
+                .addLost(SoleCopy.newBuilder().setKind(SoleCopy.Kind.IMAGE).setDescription("image web:1")).build());
+
+        assertThat(mure("node", "rm", "n1")).isEqualTo(new CliRun(ExitCode.OK, "n1\n", """
+                mure: the backups of volume a on n1 were lost with it; 'mure volume ls' shows its newest backup
+                mure: image web:1 was lost with n1
+                """));
     }
 
     @Test

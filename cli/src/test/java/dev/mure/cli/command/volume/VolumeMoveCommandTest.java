@@ -9,7 +9,9 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.GetVolumeMoveResponse;
 import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ListSoleCopiesResponse;
 import dev.mure.v1.ListVolumesResponse;
+import dev.mure.v1.MoveBackupsResponse;
 import dev.mure.v1.MoveVolumeResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -37,6 +39,8 @@ class VolumeMoveCommandTest {
     void start() throws IOException {
         manager = StubHttpManager.onTcp();
         manager.respond("MoveVolume", MoveVolumeResponse.newBuilder().setMoveId("m1").build());
+        manager.respond("MoveBackups", MoveBackupsResponse.getDefaultInstance());
+        manager.respond("ListSoleCopies", ListSoleCopiesResponse.getDefaultInstance());
     }
 
     @AfterEach
@@ -164,6 +168,9 @@ class VolumeMoveCommandTest {
                 A move that has begun continues in background.
                 dbdata: moved to n3
                 n2
+
+                Operation continuing in background.
+                Use 'mure explain n2' to check progress.
                 """);
         assertThat(manager.bodies("MoveVolume")).isEmpty();
     }

@@ -29,8 +29,11 @@ public record BackUpVolume(String volume) implements Decision<BackUpVolumeRespon
         VolumeViews.find(pending, volume);
         NamedObject.Builder record = BackupRecords.findOrCreate(pending, volume).toBuilder();
         VolumeBackups.Builder backups = record.getVolumeBackupsBuilder();
-        // Waiting for that one would report a snapshot from before the request.
-        if (ScheduledRuns.isRunning(backups.getStatus())) {
+        if (backups.getRun().getReplacesLost()) {
+            // The user could not know of that run, so the requested one takes its place.
+            backups.clearRun();
+        } else if (ScheduledRuns.isRunning(backups.getStatus())) {
+            // Waiting for that one would report a snapshot from before the request.
             String reason = backups.getRun().getMessage();
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "a backup of volume " + volume + " is in progress"

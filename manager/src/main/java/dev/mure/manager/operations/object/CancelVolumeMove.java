@@ -48,7 +48,7 @@ public record CancelVolumeMove(String name) implements Decision<CancelVolumeMove
                 .build();
     }
 
-    /** Ends the run and the verifications. The policy stays. */
+    /** Ends the run, the verifications and the moves of repositories. The policy stays. */
     private NamedObject cancelBackup(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject current = BackupRecords.findOrCreate(pending, name);
         VolumeBackups.Builder backups = current.getVolumeBackups().toBuilder();
@@ -59,6 +59,9 @@ public record CancelVolumeMove(String name) implements Decision<CancelVolumeMove
         for (BackupLocation.Builder location : backups.getLocationsBuilderList()) {
             if (BackupChecks.isVerifying(location)) {
                 BackupChecks.endVerification(location, REASON);
+            }
+            if (location.hasMove()) {
+                location.clearMove().setMoveError(REASON);
             }
         }
         if (backups.build().equals(current.getVolumeBackups())) {

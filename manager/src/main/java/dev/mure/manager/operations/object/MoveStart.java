@@ -3,6 +3,8 @@ package dev.mure.manager.operations.object;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.BackupNodes;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.SplitVolumes;
 import dev.mure.manager.planning.storage.VolumeMoves;
@@ -18,6 +20,7 @@ import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -189,10 +192,18 @@ public final class MoveStart {
                         + ": retry once it runs, or scale its service to 0");
     }
 
+    /** Prefers a node without the volumes' backups, which would no longer protect them. */
     private static String chooseTarget(ClusterState state, VolumeMove.Builder move) throws RejectedException {
+        Set<String> backupNodeIds = new HashSet<>();
+        for (String volume : move.getVolumesList()) {
+            backupNodeIds
+                    .addAll(BackupNodes.withRepository(BackupRecords.findOrCreate(state, volume).getVolumeBackups()));
+        }
         List<Node> nodes =
                 ClusterCapacity.candidates(state).stream().filter(node -> !node.getId().equals(move.getSourceNodeId()))
-                        .sorted(Comparator.comparingInt(node -> state.loadOn(node.getId()).live())).toList();
+                        .sorted(Comparator.comparing((Node node) -> backupNodeIds.contains(node.getId()))
+                                .thenComparingInt(node -> state.loadOn(node.getId()).live()))
+                        .toList();
         Set<String> problems = new LinkedHashSet<>();
         for (Node node : nodes) {
             Optional<String> problem = findTargetProblem(state, move.clone().setTargetNodeId(node.getId()))

@@ -71,7 +71,7 @@ public record RemoveVolumeBackups(RemoveVolumeBackupsRequest request, IdSource i
                 }
             } else {
                 backups.addLocations(location.toBuilder().setDeleteOrderId(ids.next()).clearError()
-                        .clearVerification());
+                        .clearVerification().clearMove());
                 pending.node(location.getNodeId()).filter(node -> !HeldNodes.isReadyAndNotHeld(node)).ifPresent(
                         node -> response.addWarnings(node.getName() + " deletes its backups once it is back"));
             }

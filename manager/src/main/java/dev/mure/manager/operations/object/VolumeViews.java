@@ -3,6 +3,7 @@ package dev.mure.manager.operations.object;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -13,6 +14,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
+import dev.mure.v1.SoleCopy;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeGone;
 import dev.mure.v1.VolumeHolder;
@@ -81,29 +83,25 @@ public final class VolumeViews {
                 .setState(node.map(Node::getState).orElse(NodeState.NODE_STATE_UNKNOWN))
                 .addAllUsers(VolumeRecords.currentUsers(state, volume, holder).stream().map(this::slotName).toList())
                 .setOutdated(holder.getOutdated())
-                .setBindsTasks(VolumeRecords.users(holder)
-                        .anyMatch(slot -> state.service(slot.getServiceId()).filter(Service::hasGlobal).isEmpty()))
+                .setBindsTasks(VolumeRecords.bindsTasks(state, holder))
                 .setDeleting(holder.getDeleting())
                 .setError(holder.getError())
                 .build();
     }
 
-    /** Describes the volumes whose current data is lost with a node. An outdated or deleted copy is no loss. */
+    /** Describes the volumes that are lost with a node. */
     public List<VolumeGone> lostVolumes(String nodeId) {
         List<VolumeGone> lost = new ArrayList<>();
-        for (NamedObject volume : VolumeRecords.onNode(state, nodeId)) {
-            VolumeHolder holder = VolumeRecords.holder(volume, nodeId).orElseThrow();
-            if (!holder.getOutdated() && !holder.getDeleting()) {
-                lost.add(VolumeGone.newBuilder().setName(volume.getName())
-                        .addAllUsers(VolumeRecords.users(holder)
-                                .filter(slot -> state.service(slot.getServiceId())
-                                        .filter(service -> !service.getRemoved()).isPresent())
-                                .map(this::slotName).toList())
-                        .setBackedUp(BackupRecords.newestOutside(state, volume.getName(), nodeId).isPresent())
-                        .setOutdatedNode(VolumeRecords.newestOutdatedNodeId(state, volume.getName())
-                                .map(id -> VolumeMoves.nodeName(state, id)).orElse(""))
-                        .build());
-            }
+        for (String volume : SoleCopies.names(SoleCopies.lostWith(state, nodeId), SoleCopy.Kind.VOLUME)) {
+            lost.add(VolumeGone.newBuilder().setName(volume)
+                    .addAllUsers(VolumeRecords.users(VolumeRecords.holder(state, volume, nodeId).orElseThrow())
+                            .filter(slot -> state.service(slot.getServiceId())
+                                    .filter(service -> !service.getRemoved()).isPresent())
+                            .map(this::slotName).toList())
+                    .setBackedUp(BackupRecords.newestOutside(state, volume, nodeId).isPresent())
+                    .setOutdatedNode(VolumeRecords.newestOutdatedNodeId(state, volume).filter(id -> !id.equals(nodeId))
+                            .map(id -> VolumeMoves.nodeName(state, id)).orElse(""))
+                    .build());
         }
         return lost;
     }

@@ -147,6 +147,7 @@ public final class Explanations {
         }
         if (node.getAvailability() == Node.Availability.DRAIN) {
             findings.addAll(findSlowStops(node));
+            SoleCopyCauses.of(state, node).ifPresent(cause -> findings.add(Finding.of(node, cause)));
         }
         state.tasksOnNode(node.getId())
                 .stream()

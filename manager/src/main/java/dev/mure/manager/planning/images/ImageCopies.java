@@ -42,7 +42,7 @@ public final class ImageCopies {
     }
 
     /** True if the node keeps failing to fetch a copy. */
-    static boolean isFailing(Node node, String digest) {
+    public static boolean isFailing(Node node, String digest) {
         return contains(node.getImages().getFailingList(), digest);
     }
 

@@ -88,13 +88,20 @@ public final class ImagePlanner implements Planner {
                 : Stream.concat(chosen.stream(), current.stream().filter(node -> ImageCopies.hasCopy(node, digest)));
     }
 
+    /** Includes a node that is not drained if there is one, because drained machines may be deleted together. */
     private static List<Node> best(Collection<Node> nodes, String digest, Comparator<Node> preference) {
-        return nodes.stream().filter(node -> ImageCopies.canKeep(node, digest)).sorted(preference)
+        List<Node> ranked =
+                nodes.stream().filter(node -> ImageCopies.canKeep(node, digest)).sorted(preference).toList();
+        return Stream.concat(ranked.stream().filter(node -> !isDrained(node)).limit(1), ranked.stream()).distinct()
                 .limit(ImageCopies.DESIRED).toList();
     }
 
+    private static boolean isDrained(Node node) {
+        return node.getAvailability() == Node.Availability.DRAIN;
+    }
+
     private static boolean isComplete(List<Node> keepers, String digest) {
-        return keepers.size() == ImageCopies.DESIRED
+        return keepers.size() == ImageCopies.DESIRED && !keepers.stream().allMatch(ImagePlanner::isDrained)
                 && keepers.stream().allMatch(node -> ImageCopies.hasCopy(node, digest));
     }
 

@@ -11,6 +11,7 @@ import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.Node;
 import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeBackupsOrBuilder;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -93,22 +94,34 @@ public final class BackupNodes {
      */
     static Optional<Node> choose(ClusterState state, String volume, VolumeBackups backups, String holderId) {
         String reference = BackupRecords.runPolicy(backups).getNode();
-        Set<String> withRepository = new HashSet<>();
         Set<String> deleting = new HashSet<>();
-        for (BackupLocation location : backups.getLocationsList()) {
-            (BackupRecords.isDeleting(location) ? deleting : withRepository).add(location.getNodeId());
-        }
+        backups.getLocationsList().forEach(location -> deleting.add(location.getNodeId()));
         // The deletion of a damaged repository leaves the node's others alone.
-        deleting.removeAll(withRepository);
+        deleting.removeAll(withRepository(backups));
         return withRestic(state).stream()
                 .filter(node -> reference.isEmpty() || named(state, reference).equals(Optional.of(node)))
                 .filter(node -> !deleting.contains(node.getId()))
-                .min(Comparator.comparing((Node node) -> node.getId().equals(holderId))
-                        .thenComparing(node -> node.getAvailability() == Node.Availability.DRAIN)
-                        .thenComparing(node -> !node.getId().equals(backups.getNodeId()))
-                        .thenComparing(node -> !withRepository.contains(node.getId()))
-                        // Spreads the volumes over the nodes, even if all choose at the same moment.
-                        .thenComparingInt(node -> volume.hashCode() * (node.getId().hashCode() | 1) * SCRAMBLE));
+                .min(preference(state, volume, backups, holderId));
+    }
+
+    /** Orders the nodes that could have the volume's backups, best first. */
+    static Comparator<Node> preference(ClusterState state, String volume, VolumeBackupsOrBuilder backups,
+            String holderId) {
+        Set<String> withRepository = withRepository(backups);
+        return Comparator.comparing((Node node) -> node.getId().equals(holderId))
+                .thenComparing(node -> node.getAvailability() == Node.Availability.DRAIN)
+                .thenComparing(node -> !node.getId().equals(backups.getNodeId()))
+                .thenComparing(node -> !withRepository.contains(node.getId()))
+                // The node that the volume has left may be about to be drained.
+                .thenComparing(node -> VolumeRecords.holder(state, volume, node.getId()).isPresent())
+                // Spreads the volumes over the nodes, even if all choose at the same moment.
+                .thenComparingInt(node -> volume.hashCode() * (node.getId().hashCode() | 1) * SCRAMBLE);
+    }
+
+    /** Returns the ids of the nodes with a repository that is not being deleted. */
+    public static Set<String> withRepository(VolumeBackupsOrBuilder backups) {
+        return backups.getLocationsList().stream().filter(location -> !BackupRecords.isDeleting(location))
+                .map(BackupLocation::getNodeId).collect(Collectors.toSet());
     }
 
     /** Explains why {@link #choose} found no node, or only the holder. */

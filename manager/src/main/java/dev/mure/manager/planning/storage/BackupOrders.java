@@ -1,11 +1,14 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.features.Feature;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
+import dev.mure.v1.BackupMove;
 import dev.mure.v1.BackupOrder;
 import dev.mure.v1.BackupRun;
 import dev.mure.v1.BackupVerification;
+import dev.mure.v1.CopyRepositoryOrder;
 import dev.mure.v1.DeleteRepositoryOrder;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -44,6 +47,7 @@ final class BackupOrders {
             }
             for (BackupLocation location : backups.getLocationsList()) {
                 addLocationOrder(orders, state, record, location, nodeId);
+                addMoveOrder(orders, state, record, location, nodeId);
             }
         }
     }
@@ -53,7 +57,9 @@ final class BackupOrders {
         int number = location.getRepositoryNumber();
         BackupVerification verification = location.getVerification();
         if (BackupRecords.isDeleting(location)) {
-            if (location.getNodeId().equals(nodeId) && (number == 0 || checksRepositories(state, nodeId))) {
+            // A restore may still be reading the original of a repository that has moved.
+            if (location.getNodeId().equals(nodeId) && (number == 0 || checksRepositories(state, nodeId))
+                    && !VolumeMoves.readsBackups(state, record.getName())) {
                 orders.addOrdersBuilder().setId(location.getDeleteOrderId())
                         .setOperationId(location.getDeleteOrderId()).setVolume(record.getName())
                         .setDeleteRepository(DeleteRepositoryOrder.newBuilder().setRepositoryNumber(number));
@@ -62,6 +68,29 @@ final class BackupOrders {
             orders.addOrdersBuilder().setId(verification.getOrderId()).setOperationId(verification.getOrderId())
                     .setVolume(record.getName()).getVerifyBuilder()
                     .setRepository(BackupLocations.repository(state, record.getVolumeBackups(), location));
+        }
+    }
+
+    private static void addMoveOrder(VolumeOrders.Builder orders, ClusterState state, NamedObject record,
+            BackupLocation location, String nodeId) {
+        BackupMove move = location.getMove();
+        // An agent that was downgraded would serve the volume instead.
+        if (move.getOperationId().isEmpty()
+                || state.node(nodeId).filter(node -> Feature.BACKUP_MOVES.isSupportedBy(node.getDescription()))
+                        .isEmpty()) {
+            return;
+        }
+        VolumeOrder.Builder order =
+                VolumeOrder.newBuilder().setOperationId(move.getOperationId()).setVolume(record.getName());
+        if (location.getNodeId().equals(nodeId)) {
+            orders.addOrders(order.setId(move.getOperationId() + "-serve").setServe(ServeOrder.newBuilder()
+                    .setReaderNodeId(move.getTargetNodeId()).setRepositoryNumber(location.getRepositoryNumber())));
+        } else if (move.getTargetNodeId().equals(nodeId)) {
+            int number = record.getVolumeBackups().getLocationsList().stream()
+                    .filter(other -> other.getNodeId().equals(nodeId))
+                    .mapToInt(other -> other.getRepositoryNumber() + 1).max().orElse(0);
+            orders.addOrders(order.setId(BackupMoves.orderId(move)).setCopyRepository(CopyRepositoryOrder.newBuilder()
+                    .setSource(NodeVolumeOrders.source(state, location.getNodeId())).setFirstNumber(number)));
         }
     }
 
@@ -98,7 +127,7 @@ final class BackupOrders {
         BackupOrder.Builder order = BackupOrder.newBuilder()
                 .setSource(NodeVolumeOrders.source(state, run.getSourceNodeId()))
                 .setSeries(backups.getSeries())
-                .setManual(!backups.getStatus().getRunsList().getLast().hasDue())
+                .setManual(!backups.getStatus().getRunsList().getLast().hasDue() && !run.getReplacesLost())
                 // A move or restore raises the generation.
                 .setStartedEmpty(backups.getStartedEmpty() && serve(state, record).getGeneration() <= 1);
         // An older agent would prune protected snapshots too.
@@ -138,6 +167,11 @@ final class BackupOrders {
             }
             for (int i = 0; i < backups.getLocationsCount(); i++) {
                 BackupLocation.Builder location = backups.getLocationsBuilder(i);
+                if (location.getMove().getTargetNodeId().equals(nodeId)
+                        && BackupMoves.orderId(location.getMove()).equals(result.getOrderId())) {
+                    new BackupMoves(state, record.getName(), backups, nowMillis).finish(location, result);
+                    return List.of(record.toBuilder().setVolumeBackups(backups).build());
+                }
                 BackupVerification verification = location.getVerification();
                 if (verification.getNodeId().equals(nodeId) && verification.getOrderId().equals(result.getOrderId())) {
                     new BackupChecks(state, backups, nowMillis).finishVerification(record.getName(), location, result);

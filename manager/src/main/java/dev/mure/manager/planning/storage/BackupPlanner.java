@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -51,7 +52,7 @@ public final class BackupPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         if (!state.hasNamedObjects(KindCase.VOLUME_BACKUPS)
-                || (changed.objects().isEmpty() && changed.nodes().isEmpty() && changed.services().isEmpty())) {
+                || !isAffected(state, changed)) {
             return Plan.EMPTY;
         }
         Plan.Builder plan = new Plan.Builder();
@@ -68,6 +69,13 @@ public final class BackupPlanner implements Planner {
             scheduleWakeUp(state, record.getId(), backups, nowMillis, plan);
         }
         return plan.build();
+    }
+
+    /** Tasks matter only to a run that may be waiting for one to start. */
+    private static boolean isAffected(ClusterState state, Changes changed) {
+        return !changed.objects().isEmpty() || !changed.nodes().isEmpty() || !changed.services().isEmpty()
+                || BackupRecords.all(state).stream()
+                        .anyMatch(record -> record.getVolumeBackups().getRun().getReplacesLost());
     }
 
     private void reconcile(BackupAttempts attempts) {
@@ -89,20 +97,25 @@ public final class BackupPlanner implements Planner {
         } else {
             backups.setStatus(ScheduledRuns.withoutNextDue(backups.getStatus()));
         }
+        boolean nodeRemoved = backups.getLocationsList().stream().anyMatch(location -> location.hasNewest()
+                && !location.getNodeId().isEmpty() && !isRetained(state, backups, location));
+        forgetUnreadable(state, backups);
+        LostBackups lost = new LostBackups(state, attempts.volume(), backups, now);
+        if (active) {
+            lost.replace(nodeRemoved);
+        }
+        new BackupMoves(state, attempts.volume(), backups, attempts.nowMillis()).advance(ids);
         if (ScheduledRuns.isRunning(backups.getStatus())) {
-            advanceRun(attempts);
+            advanceRun(attempts, lost);
         }
         if ((!backups.hasPolicy() && !backups.hasRun()) || state.node(backups.getNodeId()).isEmpty()) {
             backups.clearNodeId();
         }
-        List<BackupLocation> retained =
-                backups.getLocationsList().stream().filter(location -> isRetained(state, backups, location)).toList();
-        backups.clearLocations().addAllLocations(retained);
         BackupChecks checks = new BackupChecks(state, backups, attempts.nowMillis());
         checks.checkNodes();
         Optional<BackupProblem> problem = checks.findProblem();
         if (problem.isEmpty() && active) {
-            problem = findProblem(backups, now).or(() -> findLoss(attempts, now));
+            problem = findProblem(backups, now).or(() -> lost.findProblem(OVERDUE_AFTER));
         }
         backups.clearProblem();
         problem.ifPresent(backups::setProblem);
@@ -126,7 +139,7 @@ public final class BackupPlanner implements Planner {
         }
     }
 
-    private void advanceRun(BackupAttempts attempts) {
+    private void advanceRun(BackupAttempts attempts, LostBackups lost) {
         VolumeBackups.Builder backups = attempts.backups();
         if (backups.getRun().getDeadlineClockMillis() == 0) {
             backups.clearWarnings().getRunBuilder()
@@ -141,9 +154,21 @@ public final class BackupPlanner implements Planner {
             attempts.withdraw("the volume is being moved or restored");
         } else if (attempts.isInProgress()) {
             attempts.checkNodes();
+        } else if (BackupMoves.isAnyMoving(backups)) {
+            attempts.withdraw("its backups are being moved");
+        } else if (backups.getRun().getReplacesLost() && lost.wouldUseDrainedNode()) {
+            attempts.end(ScheduledRun.State.INTERRUPTED, "only a drained node could take it");
+        } else if (lost.awaitsTask()) {
+            attempts.withdraw("a task is starting on the volume");
         } else if (attempts.nowMillis() >= backups.getRun().getRetryClockMillis()) {
             attempts.start(ids);
         }
+    }
+
+    private static void forgetUnreadable(ClusterState state, VolumeBackups.Builder backups) {
+        List<BackupLocation> retained =
+                backups.getLocationsList().stream().filter(location -> isRetained(state, backups, location)).toList();
+        backups.clearLocations().addAllLocations(retained);
     }
 
     /** A repository is forgotten once it cannot be read again: with its node, or with its secrets. */
@@ -175,21 +200,6 @@ public final class BackupPlanner implements Planner {
                         .setSince(failedBefore ? backups.getProblem().getSince() : run.getEndedAt()).build());
     }
 
-    /** The next due time may be weeks away, and a backup ahead of it would pause the tasks when nobody expects it. */
-    private static Optional<BackupProblem> findLoss(BackupAttempts attempts, Timestamp now) {
-        VolumeBackups.Builder backups = attempts.backups();
-        String holderId = BackupRecords.holderId(attempts.state(), attempts.volume());
-        Optional<ScheduledRun> last = ScheduledRuns.lastResult(backups.getStatus());
-        if (!backups.getPolicy().hasSchedule() || last.isEmpty() || attempts.state().node(holderId).isEmpty()
-                || backups.getLocationsList().stream().anyMatch(location -> location.getRun() == last.get().getNumber()
-                        && !location.getNodeId().equals(holderId))) {
-            return Optional.empty();
-        }
-        return Optional.of(BackupProblem.newBuilder().setOverdue(true).setLost(true)
-                .setMessage("the last one is gone, or is on the volume's own node")
-                .setSince(backups.getProblem().getLost() ? backups.getProblem().getSince() : now).build());
-    }
-
     private static String waitReason(VolumeBackups.Builder backups) {
         String message = backups.getRun().getMessage();
         return message.isEmpty() ? "" : ": " + message;
@@ -197,11 +207,13 @@ public final class BackupPlanner implements Planner {
 
     private static void scheduleWakeUp(ClusterState state, String id, VolumeBackups.Builder backups, long nowMillis,
             Plan.Builder plan) {
-        if (backups.getStatus().hasNextDue() || backups.hasRun()) {
+        if (backups.getStatus().hasNextDue() || backups.hasRun() || BackupMoves.isAnyMoving(backups)) {
             long wallMillis = Timestamps.toMillis(StateTime.wallTime(state, nowMillis));
             long nextMinute = nowMillis + MAX_SLEEP_MILLIS - Math.floorMod(wallMillis, MAX_SLEEP_MILLIS);
-            long retry = backups.getRun().getRetryClockMillis();
-            plan.wakeAt(TimerKey.object(id), retry > nowMillis ? Math.min(retry, nextMinute) : nextMinute);
+            LongStream retries = LongStream.concat(LongStream.of(backups.getRun().getRetryClockMillis()),
+                    backups.getLocationsList().stream()
+                            .mapToLong(location -> location.getMove().getRetryClockMillis()));
+            plan.wakeAt(TimerKey.object(id), retries.filter(retry -> retry > nowMillis).reduce(nextMinute, Math::min));
         }
     }
 }

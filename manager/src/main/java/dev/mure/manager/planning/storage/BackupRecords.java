@@ -159,16 +159,6 @@ public final class BackupRecords {
                 .flatMap(BackupNodes::findTransferProblem);
     }
 
-    /** Returns the volumes of which the node has snapshots. */
-    public static List<String> volumesBackedUpOn(ClusterState state, String nodeId) {
-        return all(state).stream()
-                .filter(record -> record.getVolumeBackups().getLocationsList().stream().anyMatch(
-                        location -> location.getNodeId().equals(nodeId) && location.hasNewest()
-                                && !isDeleting(location)))
-                .map(NamedObject::getName)
-                .toList();
-    }
-
     /** Returns the first location with a snapshot of the latest run. Unlike times, runs do not depend on a clock. */
     public static Optional<BackupLocation> newest(List<BackupLocation> locations) {
         return locations.stream().filter(location -> location.hasNewest() && !isDeleting(location))

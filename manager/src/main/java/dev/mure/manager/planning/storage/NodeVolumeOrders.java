@@ -29,7 +29,7 @@ public final class NodeVolumeOrders {
         List<String> nodeIds = new ArrayList<>();
         VolumeMoves.active(state).forEach(move -> nodeIds.addAll(affectedNodeIds(move)));
         for (NamedObject record : BackupRecords.all(state)) {
-            if (record.getVolumeBackups().hasRun()
+            if (record.getVolumeBackups().hasRun() || BackupMoves.isAnyMoving(record.getVolumeBackups())
                     || record.getVolumeBackups().getLocationsList().stream().anyMatch(BackupRecords::isDeleting)) {
                 nodeIds.addAll(affectedNodeIds(record));
             }
@@ -49,7 +49,8 @@ public final class NodeVolumeOrders {
             VolumeBackups backups = changed.getVolumeBackups();
             nodeIds.addAll(List.of(backups.getNodeId(), backups.getRun().getSourceNodeId()));
             for (BackupLocation location : backups.getLocationsList()) {
-                nodeIds.addAll(List.of(location.getNodeId(), location.getVerification().getNodeId()));
+                nodeIds.addAll(List.of(location.getNodeId(), location.getVerification().getNodeId(),
+                        location.getMove().getTargetNodeId()));
             }
         }
         for (VolumeHolder holder : changed.getVolume().getHoldersList()) {

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
@@ -256,6 +257,11 @@ public final class VolumeRecords {
             return state.service(key.getServiceId()).filter(service -> !service.getRemoved()).isPresent()
                     && tasks.stream().anyMatch(task -> LocalVolumes.of(state, task).contains(volume));
         }).toList();
+    }
+
+    /** True if tasks would wait for the data if the holder's node were drained. */
+    public static boolean bindsTasks(ClusterState state, VolumeHolder holder) {
+        return users(holder).anyMatch(slot -> state.service(slot.getServiceId()).filter(Service::hasGlobal).isEmpty());
     }
 
     /** Returns the slots whose data is, or may be, on the holder's node. */

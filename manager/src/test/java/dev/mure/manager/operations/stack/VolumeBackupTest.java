@@ -16,6 +16,7 @@ import dev.mure.manager.operations.object.SetBackupPolicy;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.state.store.ClusterState;
@@ -37,6 +38,7 @@ import dev.mure.v1.ObserveTask;
 import dev.mure.v1.RemoveFileRequest;
 import dev.mure.v1.RemoveVolumeBackupsRequest;
 import dev.mure.v1.ServeOrder;
+import dev.mure.v1.SoleCopy;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
@@ -186,14 +188,13 @@ class VolumeBackupTest extends BackupFixture {
     }
 
     @Test
-    void aBackupThatIsLostWithItsNodeIsOverdueAtOnce() throws Exception {
+    void aBackupThatIsLostWithItsNodeIsOverdueUntilAnotherIsPossible() throws Exception {
         set(policy("@monthly"));
         backUp();
         save("n2", "");
-        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
         cluster.nodeDown("n2").removeNode("n2").settle();
         assertThat(explanation("backup-overdue").getCommand()).isEqualTo("mure volume backup data");
-        backUp();
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
         save("n3", "");
         assertThat(explain()).isEmpty();
     }
@@ -426,7 +427,8 @@ class VolumeBackupTest extends BackupFixture {
                 .endsWith("; once that node is removed, 'mure volume restore data' restores its newest backup");
         cluster.removeNode("n1").settleFor(6_000);
         assertThat(explanation("data-elsewhere").getSummary()).endsWith("restores its newest backup");
-        assertThat(BackupRecords.volumesBackedUpOn(stack.state(), "n2")).containsExactly("data");
+        assertThat(SoleCopies.names(SoleCopies.lostWith(stack.state(), "n2"), SoleCopy.Kind.BACKUPS))
+                .containsExactly("data");
         assertThat(explanation("data-elsewhere").getCommand()).isEqualTo("mure volume restore data");
     }
 

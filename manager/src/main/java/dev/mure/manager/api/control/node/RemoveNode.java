@@ -7,6 +7,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -16,6 +17,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RemoveNodeRequest;
 import dev.mure.v1.RemoveNodeResponse;
+import dev.mure.v1.SoleCopy;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,11 +50,13 @@ record RemoveNode(RemoveNodeRequest request, Membership membership, KnownLeader 
         }
         requireDown(node, request.getForce());
         List<Mutation> mutations = NodeRemoval.of(pending, node, request.getReleaseVolumes());
+        List<SoleCopy> lost = SoleCopies.lostWith(pending, node.getId());
 
         return new DecisionResult<>(mutations, Optional.empty(), RemoveNodeResponse.newBuilder()
                 .setId(node.getId())
                 .addAllVolumes(new VolumeViews(pending).lostVolumes(node.getId()))
-                .addAllLostBackups(BackupRecords.volumesBackedUpOn(pending, node.getId()))
+                .addAllLostBackups(SoleCopies.names(lost, SoleCopy.Kind.BACKUPS))
+                .addAllLost(lost)
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }

@@ -8,10 +8,12 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.object.CancelVolumeMove;
+import dev.mure.manager.operations.object.MoveBackups;
 import dev.mure.manager.operations.object.MoveStart;
 import dev.mure.manager.operations.object.MoveVolume;
 import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -23,6 +25,7 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DescribeTransfer;
 import dev.mure.v1.GetVolumeMoveRequest;
 import dev.mure.v1.GetVolumeMoveResponse;
+import dev.mure.v1.ListSoleCopiesResponse;
 import dev.mure.v1.MeasureVolume;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.NamedObject;
@@ -34,7 +37,7 @@ import dev.mure.v1.VolumeMove;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Handles the Control API calls that move volumes. */
+/** Handles the Control API calls that move volumes and backups. */
 public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
 
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(1);
@@ -58,6 +61,10 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getCancelVolumeMoveMethod(), request -> new CancelVolumeMove(request.getName()));
         methods.read(ControlGrpc.getPlanVolumeMoveMethod(), (request, state) -> plan(request.getMove(), state));
         methods.read(ControlGrpc.getGetVolumeMoveMethod(), this::get);
+        methods.write(ControlGrpc.getMoveBackupsMethod(), request -> new MoveBackups(request.getNode()));
+        methods.read(ControlGrpc.getListSoleCopiesMethod(), (request, state) -> ListSoleCopiesResponse.newBuilder()
+                .addAllCopies(SoleCopies.on(state, ObjectLookup.unambiguousNode(state, request.getNode()).getId()))
+                .build());
     }
 
     GetVolumeMoveResponse get(GetVolumeMoveRequest request, ClusterState state)

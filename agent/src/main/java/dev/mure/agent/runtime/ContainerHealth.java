@@ -13,6 +13,13 @@ public sealed interface ContainerHealth {
     record Starting() implements ContainerHealth {}
 
     /**
+     * An early check has succeeded, but none of the engine's. Its failures never make the container unhealthy.
+     *
+     * @param passing the result of the latest check
+     */
+    record Provisional(boolean passing) implements ContainerHealth {}
+
+    /**
      * A check has succeeded, and the failure threshold has not been reached since.
      *
      * @param checkWait the time for which the starting container went unchecked before it passed; zero if that was

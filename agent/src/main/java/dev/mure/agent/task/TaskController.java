@@ -18,6 +18,7 @@ import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mount;
@@ -147,7 +148,9 @@ final class TaskController {
         boolean cancelled = TaskStateOrder.requiresStop(latest.getDesired().getState());
         predecessor = cancelled ? "" : latest.getDesired().getStartAfterStopOf();
         deleted = false;
-        if (initial && TaskStateOrder.isBefore(latest.getObserved(), observed)) {
+        boolean healthDiffers = observed == TaskState.TASK_STATE_RUNNING
+                && latest.getContainer().getProvisionalHealth() != probes.provisional();
+        if (initial && (healthDiffers || TaskStateOrder.isBefore(latest.getObserved(), observed))) {
             reporter.resend(observed);
         }
         observed = TaskStateOrder.max(observed, latest.getObserved());
@@ -301,7 +304,7 @@ final class TaskController {
     }
 
     private void report(TaskAction.Report report) {
-        reporter.report(report, container.state(), container.existing(), probes.ports(), probes.warning(), hasVolume());
+        reporter.report(report, container.state(), container.existing(), probes, hasVolume());
     }
 
     private boolean hasVolume() {
@@ -453,6 +456,16 @@ final class TaskController {
     // --- Container watching
 
     private void watchIfRunning() {
+        if (watcher.isEmpty() && container.health() instanceof ContainerHealth.Starting) {
+            // The engine does not know whether an adopted container has passed an early check, but its assignment does.
+            if (!assignment.hasDesired() && !deleted) {
+                return;
+            }
+            ProvisionalHealth reported = assignment.getContainer().getProvisionalHealth();
+            if (reported != ProvisionalHealth.NOT_PROVISIONAL) {
+                container.setHealth(new ContainerHealth.Provisional(reported == ProvisionalHealth.PASSING));
+            }
+        }
         Optional<ExistingContainer> existing = container.existing();
         if (container.state() instanceof ContainerState.Running(long pid) && watcher.isEmpty()
                 && existing.isPresent()) {

@@ -8,6 +8,7 @@ import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
@@ -22,6 +23,8 @@ final class TaskProbes {
     private final PortProber portProber;
     private PortProber.Result ports = PortProber.Result.NONE;
     private String warning = "";
+    /** Empty until the task's first assignment, which has what an earlier agent reported. */
+    private Optional<ProvisionalHealth> provisional = Optional.empty();
 
     /**
      * @param onChange called when a probe has a new result; must not block
@@ -31,7 +34,7 @@ final class TaskProbes {
         portProber = new PortProber(runtime, onChange);
     }
 
-    /** Starts or stops the probes and takes their results. Returns true if the ports or the warning have changed. */
+    /** Starts or stops the probes and takes their results. Returns true if a result for the status has changed. */
     boolean update(TrackedContainer container, Assignment assignment, TaskState observed) {
         Optional<ContainerRef> running = container.running();
         if (running.isPresent()) {
@@ -48,7 +51,30 @@ final class TaskProbes {
             // Until its first probe passes, a restarted agent keeps what the previous one reported.
             warning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
         }
-        return !ports.equals(previousPorts) || !warning.equals(previousWarning);
+        boolean provisionalChanged = assignment.hasDesired() && updateProvisional(container, assignment, observed);
+        return provisionalChanged || !ports.equals(previousPorts) || !warning.equals(previousWarning);
+    }
+
+    /** Returns true if the result has changed. A pass that was reported as final stays final. */
+    private boolean updateProvisional(TrackedContainer container, Assignment assignment, TaskState observed) {
+        ProvisionalHealth previous = provisional.orElse(assignment.getContainer().getProvisionalHealth());
+        boolean wasProvisional = previous != ProvisionalHealth.NOT_PROVISIONAL;
+        ProvisionalHealth next = previous;
+        if (container.isRunning() && (wasProvisional || observed != TaskState.TASK_STATE_RUNNING)) {
+            next = switch (container.health()) {
+                case ContainerHealth.Provisional(boolean passing) ->
+                        passing ? ProvisionalHealth.PASSING : ProvisionalHealth.FAILING;
+                case ContainerHealth.Unhealthy _ -> wasProvisional ? ProvisionalHealth.FAILING : previous;
+                case ContainerHealth.Starting _ -> previous;
+                case ContainerHealth.Healthy _,ContainerHealth.None _ -> ProvisionalHealth.NOT_PROVISIONAL;
+            };
+        }
+        provisional = Optional.of(next);
+        return next != previous;
+    }
+
+    ProvisionalHealth provisional() {
+        return provisional.orElse(ProvisionalHealth.NOT_PROVISIONAL);
     }
 
     void stop() {
@@ -69,8 +95,7 @@ final class TaskProbes {
         ContainerSpec spec = assignment.getSpec().getContainer();
         ContainerHealth checked = spec.getHealth().hasProbe()
                 ? prober.health()
-                : container.existing().map(existing -> namingInheritedCheck(existing.health(), spec))
-                        .orElseGet(ContainerHealth.None::new);
+                : namingInheritedCheck(container.health(), spec);
         return checked instanceof ContainerHealth.Unhealthy
                 || ports.open().containsAll(assignment.getAwaitedPortsList())
                         ? checked

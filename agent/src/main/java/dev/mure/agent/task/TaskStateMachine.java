@@ -126,6 +126,8 @@ final class TaskStateMachine {
                     advance(observed, TaskState.TASK_STATE_RUNNING, "started", Action.WAIT);
             case ContainerHealth.Starting _ ->
                     advance(observed, TaskState.TASK_STATE_STARTING, "starting", Action.WAIT);
+            case ContainerHealth.Provisional(boolean passing) ->
+                    running(observed, passing ? new ContainerHealth.Healthy() : new ContainerHealth.Starting());
             case ContainerHealth.Unhealthy _ -> TaskAction.of(Action.STOP);
         };
     }

@@ -9,7 +9,6 @@ import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.OutputSanitizer;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.task.TaskAction.Report;
-import dev.mure.agent.task.probe.PortProber;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
@@ -67,8 +66,8 @@ final class TaskStatusReporter {
      * Reports the task's current status. The failure of a container that ran is deferred until
      * {@link #flushPendingFailure}.
      */
-    void report(Report report, ContainerState state, Optional<ExistingContainer> container, PortProber.Result ports,
-            String probeWarning, boolean hasVolume) {
+    void report(Report report, ContainerState state, Optional<ExistingContainer> container, TaskProbes probes,
+            boolean hasVolume) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
@@ -76,7 +75,7 @@ final class TaskStatusReporter {
                 .setFailure(report.failure())
                 .setRegistryTrouble(report.registryUnavailable());
         report.error().toReason().ifPresent(status::setErrorReason);
-        container.ifPresent(existing -> status.setContainer(describe(existing, state, ports, probeWarning)));
+        container.ifPresent(existing -> status.setContainer(describe(existing, state, probes)));
         // The program may have exited by itself just before the kill.
         if (state instanceof ContainerState.Exited exit && exit.code() == SIGKILL_EXIT_CODE) {
             stops.get(taskId).filter(stop -> stop.phase() == StopRecord.Phase.KILLED).ifPresent(stop -> {
@@ -142,18 +141,17 @@ final class TaskStatusReporter {
         return container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
     }
 
-    private static ContainerStatus describe(ExistingContainer existing, ContainerState state, PortProber.Result ports,
-            String probeWarning) {
+    private static ContainerStatus describe(ExistingContainer existing, ContainerState state, TaskProbes probes) {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
         existing.imageDigest().ifPresent(status::setImageDigest);
-        status.addAllImageVolumes(existing.imageVolumes());
+        status.addAllImageVolumes(existing.imageVolumes()).setProvisionalHealth(probes.provisional());
         if (existing.health() instanceof ContainerHealth.Healthy(Duration checkWait)) {
             status.setHealthCheckWaitMillis(checkWait.toMillis());
         }
         switch (state) {
             case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
-                    .addAllOpenPorts(ports.open()).addAllClosedPorts(ports.closed())
-                    .setProbeWarning(truncate(probeWarning));
+                    .addAllOpenPorts(probes.ports().open()).addAllClosedPorts(probes.ports().closed())
+                    .setProbeWarning(truncate(probes.warning()));
             case ContainerState.Exited(int code, _, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {

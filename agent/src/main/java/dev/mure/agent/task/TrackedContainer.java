@@ -35,6 +35,10 @@ final class TrackedContainer {
         return existing;
     }
 
+    ContainerHealth health() {
+        return existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
+    }
+
     boolean neverRan() {
         return neverRan;
     }

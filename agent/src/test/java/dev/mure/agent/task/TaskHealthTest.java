@@ -7,6 +7,7 @@ import com.google.protobuf.TextFormat;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.Assignment;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
@@ -31,6 +32,53 @@ class TaskHealthTest extends SupervisionTestBase {
         awaitState("a", TaskState.TASK_STATE_RUNNING);
         assertThat(states("a")).containsExactly(TaskState.TASK_STATE_PREPARING, TaskState.TASK_STATE_STARTING,
                 TaskState.TASK_STATE_RUNNING);
+    }
+
+    @Test
+    void eachChangeOfAProvisionalResultIsReportedOnceAndStopsNothing() throws Exception {
+        registry.adopt("cluster");
+        runtime.setHealth("a", new ContainerHealth.Provisional(true));
+        run("a");
+        awaitProvisional(ProvisionalHealth.PASSING);
+
+        runtime.setHealth("a", new ContainerHealth.Provisional(false));
+        awaitProvisional(ProvisionalHealth.FAILING);
+        runtime.setHealth("a", new ContainerHealth.Healthy());
+        awaitProvisional(ProvisionalHealth.NOT_PROVISIONAL);
+
+        assertThat(states("a")).filteredOn(TaskState.TASK_STATE_RUNNING::equals).hasSize(3);
+        assertThat(runtime.calls()).containsExactly("prepare a", "start a");
+    }
+
+    @Test
+    void aRestartedAgentReportsThatTheEngineHasPassedMeanwhile() throws Exception {
+        runtime.setHealth("a", new ContainerHealth.Healthy());
+        runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
+        registry.adopt("cluster");
+        Assignment.Builder assignment = observedRunning("a", 42).toBuilder();
+        assignment.getContainerBuilder().setProvisionalHealth(ProvisionalHealth.FAILING);
+
+        registry.apply(changed(assignment.build()));
+
+        awaitState("a", TaskState.TASK_STATE_RUNNING);
+        awaitProvisional(ProvisionalHealth.NOT_PROVISIONAL);
+    }
+
+    @Test
+    void thePassThatAnOlderAgentReportedStaysFinal() throws Exception {
+        runtime.setHealth("a", new ContainerHealth.Provisional(false));
+        runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
+        registry.adopt("cluster");
+
+        registry.apply(changed(observedRunning("a", 42).toBuilder()
+                .setDesired(assignment("a", TaskState.TASK_STATE_SHUTDOWN).getDesired()).build()));
+
+        awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
+        awaitProvisional(ProvisionalHealth.NOT_PROVISIONAL);
+    }
+
+    private void awaitProvisional(ProvisionalHealth expected) {
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().getProvisionalHealth() == expected);
     }
 
     @Test

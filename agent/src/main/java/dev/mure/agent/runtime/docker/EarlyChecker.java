@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime.docker;
 
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
@@ -11,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the health command of one starting container before the engine would, so that its task gets traffic as soon as
- * it can serve. The engine never learns the results. Used by one thread.
+ * it can serve. The engine never learns the results, so the checks go on until one of its own passes. Used by one
+ * thread.
  *
  * <p>The container must listen on an address other than loopback: the temporary server with which a database image
  * initializes its data would pass the check too.
@@ -33,6 +37,8 @@ final class EarlyChecker {
     private static final long MAX_POLL_MILLIS = 1_000;
     /** Polls slow down with the container's age, because some containers never listen. */
     private static final int POLL_AGE_DIVISOR = 20;
+    /** The engine sends no event when one of its checks fails. */
+    private static final Duration MAX_FOLLOW_UP_POLL = Duration.ofSeconds(5);
 
     private final EngineConnection engine;
     private final ContainerRef container;
@@ -67,35 +73,50 @@ final class EarlyChecker {
         }
     }
 
-    /** Runs a check if one is due, and returns true if it has passed. Requires {@link #appliesTo}. */
-    boolean checkIfDue(ContainerInspection inspection) throws ContainerRuntimeException, InterruptedException {
-        if (!isListening(inspection)) {
-            return false;
+    /**
+     * Runs a check if one is due, and returns the resulting health. Requires {@link #appliesTo}, and that the engine
+     * reports the container as starting.
+     *
+     * @param known starting or provisional
+     */
+    ContainerHealth checkIfDue(ContainerInspection inspection, ContainerHealth known)
+            throws ContainerRuntimeException, InterruptedException {
+        boolean hasPassed = known instanceof ContainerHealth.Provisional;
+        if (!hasPassed && !isListening(inspection)) {
+            return known;
         }
         Instant now = Instant.now();
-        if (schedule == null) {
-            schedule = new EarlyCheckSchedule(now, watchedSince, Duration.ZERO);
-        }
-        EarlyCheckSchedule current = schedule;
+        EarlyCheckSchedule next = schedule != null
+                ? schedule
+                : new EarlyCheckSchedule(now, watchedSince, Duration.ZERO, Optional.of(now).filter(_ -> hasPassed));
         HealthCommand command = inspection.healthCommand().orElseThrow();
+        ContainerHealth failed = hasPassed ? new ContainerHealth.Provisional(false) : known;
+        // If the engine has checked last, its check has failed.
+        ContainerHealth health = command.idleSince().isAfter(next.lastEnd()) ? failed : known;
         try {
-            Optional<Duration> timeout = current.timeout(command, now, engineHasStartInterval());
-            if (timeout.isEmpty()) {
-                return false;
-            }
-            if (new HealthCheckExec(engine, container).passes(command.commandLine(), timeout.get())) {
-                return true;
+            Optional<Duration> timeout = next.timeout(command, now, engineHasStartInterval());
+            if (timeout.isPresent()) {
+                boolean passed = new HealthCheckExec(engine, container).passes(command.commandLine(), timeout.get());
+                health = passed ? new ContainerHealth.Provisional(true) : failed;
+                next = next.after(now, Instant.now());
             }
         } catch (EngineApiException e) {
             log.debug("Task {}: the engine rejected an early health check", container.taskId(), e);
+            next = next.after(now, Instant.now());
         }
-        schedule = current.after(now, Instant.now());
-        return false;
+        schedule = health.equals(known) ? next : next.withNewResult(Instant.now());
+        return health;
     }
 
     /** Returns the time until the next call of {@link #checkIfDue}. */
-    Duration pollInterval() {
-        Instant since = schedule == null ? watchedSince : schedule.listeningSince();
+    Duration pollInterval(ContainerInspection inspection) {
+        if (schedule != null && schedule.resultSince().isPresent()) {
+            Duration untilDue = Duration.between(Instant.now(), schedule.due(inspection.healthCommand().orElseThrow()));
+            return untilDue.isPositive()
+                    ? Collections.min(List.of(untilDue, MAX_FOLLOW_UP_POLL))
+                    : Duration.ofMillis(MAX_POLL_MILLIS);
+        }
+        Instant since = schedule == null ? watchedSince : schedule.since();
         long ageMillis = Duration.between(since, Instant.now()).toMillis();
         return Duration.ofMillis(Math.clamp(ageMillis / POLL_AGE_DIVISOR, MIN_POLL_MILLIS, MAX_POLL_MILLIS));
     }

@@ -8,11 +8,14 @@ import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Waits for changes of a container's health, without blaming the container for checks that the engine could not run.
- * A starting container is also healthy once it passes a check of the {@link EarlyChecker}.
+ * A starting container is provisionally healthy once it passes a check of the {@link EarlyChecker}.
  */
 final class HealthWatcher {
 
@@ -30,6 +33,8 @@ final class HealthWatcher {
     private final EngineConnection engine;
     private final ContainerEvents events;
     private final Inspector inspector;
+    /** Carries a container's schedule from a provisional result to the next call, which follows at once. */
+    private final Map<ContainerRef, EarlyChecker> suspended = new ConcurrentHashMap<>();
 
     /** Inspects the current state of a container. */
     @FunctionalInterface
@@ -47,7 +52,8 @@ final class HealthWatcher {
     Optional<ContainerHealth> await(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException {
         Instant responsiveAt = Instant.MAX;
-        EarlyChecker early = new EarlyChecker(engine, container);
+        EarlyChecker early =
+                Objects.requireNonNullElseGet(suspended.remove(container), () -> new EarlyChecker(engine, container));
         try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
             while (true) {
                 ContainerInspection inspection = inspector.inspect(container);
@@ -59,11 +65,13 @@ final class HealthWatcher {
                 boolean wasStarting = lastSeen instanceof ContainerHealth.Starting;
                 if (wasStarting && health.reported() instanceof ContainerHealth.Healthy) {
                     return Optional.of(new ContainerHealth.Healthy(early.waitForEngine(inspection)));
-                } else if (wasStarting && health.reported().equals(lastSeen) && early.appliesTo(inspection)) {
-                    if (early.checkIfDue(inspection)) {
-                        return Optional.of(new ContainerHealth.Healthy());
+                } else if (awaitsEngine(lastSeen, health) && early.appliesTo(inspection)) {
+                    ContainerHealth checked = early.checkIfDue(inspection, lastSeen);
+                    if (!checked.equals(lastSeen)) {
+                        suspended.put(container, early);
+                        return Optional.of(checked);
                     }
-                    subscription.await(early.pollInterval());
+                    subscription.await(early.pollInterval(inspection));
                 } else if (isUnchanged(lastSeen, health)) {
                     subscription.await(inspection.awaitingListen() ? STARTING_POLL_INTERVAL : POLL_INTERVAL);
                 } else if (!health.isUnhealthy()) {
@@ -83,9 +91,16 @@ final class HealthWatcher {
         }
     }
 
-    /** After an early check has passed, the engine reports the container as starting until its own check passes. */
+    private static boolean awaitsEngine(ContainerHealth lastSeen, EngineHealthStatus health) {
+        return health.reported() instanceof ContainerHealth.Starting
+                && (lastSeen instanceof ContainerHealth.Starting || lastSeen instanceof ContainerHealth.Provisional);
+    }
+
+    /** A container that has passed a check does not return to starting, as the engine reports after a pause. */
     private static boolean isUnchanged(ContainerHealth lastSeen, EngineHealthStatus health) {
-        return lastSeen instanceof ContainerHealth.Healthy ? !health.isUnhealthy() : health.reported().equals(lastSeen);
+        return lastSeen instanceof ContainerHealth.Healthy
+                ? !health.isUnhealthy()
+                : awaitsEngine(lastSeen, health) || health.reported().equals(lastSeen);
     }
 
     /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */

@@ -43,10 +43,31 @@ class EarlyCheckScheduleTest {
                 Duration.ofSeconds(startInterval), Instant.ofEpochSecond(startPeriod), Instant.EPOCH, Duration.ZERO,
                 false, List.of());
         EarlyCheckSchedule schedule = new EarlyCheckSchedule(Instant.ofEpochMilli(listeningSince),
-                Instant.ofEpochMilli(lastEnd), Duration.ofMillis(lastDuration));
+                Instant.ofEpochMilli(lastEnd), Duration.ofMillis(lastDuration), Optional.empty());
 
         assertThat(schedule.timeout(command, Instant.ofEpochMilli(now), engine >= 25)).as(name)
                 .isEqualTo(Optional.ofNullable(timeout).map(Duration::ofMillis));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            # case | last change, last end, its duration, next check (s after the first pass)
+            every second at first         |  0 |  0 | 0 |    1
+            more slowly later             |  0 | 30 | 0 |   33
+            at least every start interval |  0 | 60 | 0 |   65
+            a slow command rests          |  0 |  8 | 4 |   12
+            the interval after a minute   |  0 | 61 | 0 | 1261
+            a late failure may recover    | 59 | 64 | 0 |   69
+            """)
+    void goesOnAfterAPass(String name, int lastChange, int lastEnd, int lastDuration, int due) {
+        HealthCommand command = new HealthCommand(List.of("true"), Duration.ofMinutes(20), Duration.ofSeconds(30),
+                Duration.ofSeconds(5), Instant.EPOCH, Instant.EPOCH, Duration.ZERO, false, List.of());
+        Instant pass = Instant.ofEpochSecond(100);
+        EarlyCheckSchedule schedule = new EarlyCheckSchedule(Instant.EPOCH, pass, Duration.ZERO, Optional.empty())
+                .withNewResult(pass).withNewResult(pass.plusSeconds(lastChange))
+                .after(pass.plusSeconds(lastEnd - lastDuration), pass.plusSeconds(lastEnd));
+
+        assertThat(schedule.due(command)).as(name).isEqualTo(pass.plusSeconds(due));
     }
 
     @Test
@@ -61,7 +82,9 @@ class EarlyCheckScheduleTest {
         assertThat(command).isEqualTo(new HealthCommand(List.of("/bin/bash", "-ec", "check it"), Duration.ofSeconds(30),
                 Duration.ofSeconds(30), Duration.ofSeconds(5), Instant.EPOCH, Instant.ofEpochSecond(31),
                 Duration.ofSeconds(30), false, List.of("other")));
-        assertThat(new EarlyCheckSchedule(Instant.EPOCH, Instant.EPOCH, Duration.ZERO).timeout(command,
-                Instant.ofEpochSecond(40), false)).isEmpty();
+        assertThat(
+                new EarlyCheckSchedule(Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Optional.empty()).timeout(command,
+                        Instant.ofEpochSecond(40), false))
+                .isEmpty();
     }
 }

@@ -39,7 +39,8 @@ class EarlyChecksOnEngineTest {
     private static final String IMAGE = "mure-test/postgres:1";
     private static final String SERVER = "exec httpd -f -p 8080";
     private static final ContainerHealth STARTING = new ContainerHealth.Starting();
-    private static final ContainerHealth HEALTHY = new ContainerHealth.Healthy();
+    private static final ContainerHealth PASSING = new ContainerHealth.Provisional(true);
+    private static final ContainerHealth FAILING = new ContainerHealth.Provisional(false);
 
     private final DockerRuntime runtime = DOCKER.runtime();
 
@@ -73,7 +74,7 @@ class EarlyChecksOnEngineTest {
             docker("network", "connect", "database", container.id());
             runtime.start(container);
 
-            assertThat(runtime.awaitHealth(container, STARTING)).contains(HEALTHY);
+            assertThat(runtime.awaitHealth(container, STARTING)).contains(PASSING);
 
             assertThat(exec(container, "ls /tmp; netstat -ltn")).contains("initialized", "127.0.0.11:", "0.0.0.0:5432");
         } finally {
@@ -88,10 +89,36 @@ class EarlyChecksOnEngineTest {
                 health { test: ['CMD-SHELL', 'echo >>/tmp/checks; seq 100000 && [ $(wc -l </tmp/checks) = 4 ]']
                          retries: 1 }""");
 
-        assertThat(runtime.awaitHealth(container, STARTING)).contains(HEALTHY);
+        assertThat(runtime.awaitHealth(container, STARTING)).contains(PASSING);
 
         assertThat(docker("inspect", "-f", "{{.State.Health.Status}} {{.State.Health.FailingStreak}}", container.id()))
                 .isEqualTo("starting 0");
+    }
+
+    @Test
+    void checksGoOnAfterAPassEvenIfNothingListensAnyMore() throws Exception {
+        ContainerRef container = start("httpd -f -p 8080 & echo $! >/tmp/pid; wait; exec sleep 1000",
+                "health { test: ['CMD-SHELL', 'netstat -ltn | grep :8080'] retries: 1 }");
+        assertThat(runtime.awaitHealth(container, STARTING)).contains(PASSING);
+
+        exec(container, "kill $(cat /tmp/pid)");
+        assertThat(runtime.awaitHealth(container, PASSING)).contains(FAILING);
+
+        docker("exec", container.id(), "httpd", "-p", "8080");
+        assertThat(runtime.awaitHealth(container, FAILING)).contains(PASSING);
+    }
+
+    /** The interval leaves no time for early checks. */
+    @Test
+    void theEngineFailsAndConfirmsAProvisionalPassAlsoInTheStartPeriod() throws Exception {
+        ContainerRef container = start(SERVER,
+                "health { test: ['CMD', 'ls', '/tmp/up'] interval { seconds: 1 } start_period { seconds: 600 }"
+                        + " start_interval { seconds: 1 } }");
+        assertThat(runtime.awaitHealth(container, PASSING)).contains(FAILING);
+
+        exec(container, "touch /tmp/up");
+
+        assertThat(runtime.awaitHealth(container, FAILING)).contains(new ContainerHealth.Healthy());
     }
 
     @Test
@@ -100,7 +127,7 @@ class EarlyChecksOnEngineTest {
                 health { test: ['CMD-SHELL', 'if mkdir /tmp/first; then sleep 1000; true; else ps >/tmp/processes; fi']
                          timeout { seconds: 2 } }""");
 
-        assertThat(runtime.awaitHealth(container, STARTING)).contains(HEALTHY);
+        assertThat(runtime.awaitHealth(container, STARTING)).contains(PASSING);
 
         assertThat(exec(container, "cat /tmp/processes").lines()).noneMatch(line -> line.endsWith("sleep 1000"));
     }
@@ -121,14 +148,14 @@ class EarlyChecksOnEngineTest {
                 user: 'postgres' dir: '/tmp' env: 'COLOR=red'
                 health { test: ['CMD-SHELL', 'echo $0 $(id) $(tty) $(env | sort) >>checks; mkdir first 2>/dev/null']
                          interval { seconds: 12 } retries: 1 }""");
-        assertThat(runtime.awaitHealth(container, STARTING)).contains(HEALTHY);
+        assertThat(runtime.awaitHealth(container, STARTING)).contains(PASSING);
 
         try (DockerRuntime restarted = new DockerRuntime(DOCKER.engine().address());
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Optional<ContainerHealth>> adopted =
                     threads.submit(() -> restarted.awaitHealth(container, STARTING));
 
-            assertThat(runtime.awaitHealth(container, HEALTHY)).contains(new ContainerHealth.Unhealthy(""));
+            assertThat(runtime.awaitHealth(container, FAILING)).contains(new ContainerHealth.Unhealthy(""));
             assertThat(adopted.get()).contains(new ContainerHealth.Unhealthy(""));
         }
         assertThat(exec(container, "sort -u checks")).hasLineCount(1).contains("uid=999", "COLOR=red");

@@ -1,5 +1,6 @@
 package dev.mure.client.outcome;
 
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
@@ -49,8 +50,10 @@ public final class SlotCounts {
         return running + completedCount(progress);
     }
 
+    /** A task that fails its health check after an early pass does not count. */
     static boolean isRunning(TaskView view) {
-        return isActive(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING;
+        return isActive(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING
+                && view.getTask().getStatus().getContainer().getProvisionalHealth() != ProvisionalHealth.FAILING;
     }
 
     /** True if all tasks have completed, so that nothing is left to monitor. */

@@ -2,6 +2,7 @@ package dev.mure.client.outcome;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.Task;
@@ -47,6 +48,17 @@ class OutcomeRuleTest {
         assertThat(OutcomeRule.decide(UpdateGoals.update(2), progress.build(), NOW))
                 .extracting(UpdateOutcome::getResult, UpdateOutcome::getDegraded, UpdateOutcome::getReason)
                 .containsExactly(result, degraded, reason);
+    }
+
+    @Test
+    void aTaskThatFailsAfterAnEarlyPassIsNotStable() {
+        ServiceProgress.Builder progress = service("99");
+        UpdateOutcome first = OutcomeRule.decide(UpdateGoals.stable(), progress.build(), NOW - 5000);
+
+        progress.getTasksBuilder(0).getTaskBuilder().getStatusBuilder().getContainerBuilder()
+                .setProvisionalHealth(ProvisionalHealth.FAILING);
+
+        assertThat(OutcomeRule.decide(first.getGoal(), progress.build(), NOW).getResult()).isEqualTo(Result.PENDING);
     }
 
     @Test

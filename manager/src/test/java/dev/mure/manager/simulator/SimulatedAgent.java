@@ -10,6 +10,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.FailureKind;
@@ -158,6 +159,12 @@ final class SimulatedAgent {
                 fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION);
             }
         }
+    }
+
+    void reportHealth(SimulatedContainer container, ProvisionalHealth health) {
+        simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + health);
+        container.health = health;
+        scheduleReport();
     }
 
     void failPermanently() {
@@ -328,12 +335,13 @@ final class SimulatedAgent {
             containers.put(task.getId(), container);
         }
         container.acknowledged = task.getStatus().getState();
+        container.acknowledgedHealth = task.getStatus().getContainer().getProvisionalHealth();
         DesiredState desired = HeldStops.effectiveDesiredState(state, task);
         if (desired.getVersion() >= container.desired.getVersion()) {
             container.desired = desired;
         }
         reconcile(container);
-        if (container.acknowledged != container.state) {
+        if (container.hasUnacknowledgedStatus()) {
             scheduleReport();
         }
     }
@@ -497,7 +505,7 @@ final class SimulatedAgent {
     private List<Mutation> unacknowledgedStatuses() {
         List<Mutation> statuses = new ArrayList<>();
         for (SimulatedContainer container : containers.values()) {
-            if (container.acknowledged != container.state) {
+            if (container.hasUnacknowledgedStatus()) {
                 statuses.add(Mutation.newBuilder()
                         .setObserveTask(ObserveTask.newBuilder()
                                 .setTaskId(container.task.getId())
@@ -510,7 +518,8 @@ final class SimulatedAgent {
                                             case TASK_STATE_REJECTED -> "it failed";
                                             default -> "";
                                         })
-                                        .setContainer(ContainerStatus.newBuilder().setStarted(container.started))
+                                        .setContainer(ContainerStatus.newBuilder().setStarted(container.started)
+                                                .setProvisionalHealth(container.health))
                                         .setFailure(container.failure)
                                         .setRegistryTrouble(container.registryUnavailable)))
                         .build());

@@ -1,6 +1,7 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Task;
@@ -17,6 +18,8 @@ final class SimulatedContainer {
     /** True if the failure was caused only by an unavailable registry. */
     boolean registryUnavailable;
     TaskState state = TaskState.TASK_STATE_ACCEPTED;
+    ProvisionalHealth health = ProvisionalHealth.NOT_PROVISIONAL;
+    ProvisionalHealth acknowledgedHealth = ProvisionalHealth.NOT_PROVISIONAL;
     DesiredState desired;
     /** The latest state that the managers are known to have recorded. */
     TaskState acknowledged = TaskState.TASK_STATE_ASSIGNED;
@@ -42,6 +45,10 @@ final class SimulatedContainer {
     /** True if the container has a process. */
     boolean isAlive() {
         return state == TaskState.TASK_STATE_STARTING || state == TaskState.TASK_STATE_RUNNING;
+    }
+
+    boolean hasUnacknowledgedStatus() {
+        return acknowledged != state || (isAlive() && acknowledgedHealth != health);
     }
 
     boolean isTerminated() {

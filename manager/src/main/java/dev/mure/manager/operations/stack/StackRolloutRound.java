@@ -153,7 +153,14 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
     private void startReadySteps() {
         List<StackStep> steps = List.copyOf(rollout.getStepsList());
         JobWaits jobs = new JobWaits(transaction.state(), rollout, transaction.nowMillis());
-        ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs);
+        ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs, transaction.nowMillis());
+        for (int i = 0; i < steps.size(); i++) {
+            Optional<StepStatus> failure = readySteps.failureOf(steps.get(i));
+            if (failure.isPresent()) {
+                fail(rollout.getStepsBuilder(i), failure.get());
+                return;
+            }
+        }
         List<Integer> due = IntStream.range(0, steps.size())
                 .filter(i -> steps.get(i).getProgress() == Progress.WAITING
                         && readySteps.awaitedServices(steps.get(i)).isEmpty())

@@ -15,12 +15,15 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Urgency;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Finds and describes health checks that do not fit their program, so that more time would not help. */
 public final class HealthCheckCauses {
+
+    static final String FAILS_CHECK = "fails its health check, which it passed at first";
 
     /** Matches the host of a URL, or of a client's {@code -h} or {@code --host}. */
     private static final Pattern CALLED_HOST = Pattern.compile("(?:://| -h ?| --host[= ])([\\w.-]+)");
@@ -39,6 +42,17 @@ public final class HealthCheckCauses {
                 .findFirst()
                 .map(task -> new Cause(ProblemKind.PROBE_REDIRECTED, Urgency.URGENCY_NOTE,
                         task.getStatus().getContainer().getProbeWarning(), () -> adviseOnRedirect(state, service)));
+    }
+
+    /** Reports a task that gets traffic although it fails its check, because the engine has no verdict yet. */
+    static Optional<Cause> failsAfterEarlyPass(ClusterState state, Task task) {
+        if (!TaskStates.failsAfterEarlyPass(task)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Cause(ProblemKind.UNHEALTHY, Urgency.URGENCY_BROKEN,
+                "runs on " + Advice.nodeName(state, task) + ", but " + FAILS_CHECK,
+                () -> new Advice("read its log, and fix the cause or roll back", "mure service logs " + task.getId()))
+                .addDetails(() -> List.of("it keeps running until the check's start period and retries are used up")));
     }
 
     /** Returns a warning in one line if the service's probe gets a redirect. */

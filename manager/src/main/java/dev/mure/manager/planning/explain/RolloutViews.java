@@ -202,7 +202,7 @@ public final class RolloutViews {
      */
     private OptionalLong estimateMillis(Rollout rollout, SlotTimeline.Rules timing, List<SlotView> slots) {
         if (!RolloutStates.isInProgress(rollout) || needsApproval(rollout, slots.size())
-                || slots.stream().anyMatch(SlotView::isStuck)) {
+                || timing.isHeld() || slots.stream().anyMatch(SlotView::isStuck)) {
             return OptionalLong.empty();
         }
         long remaining = slots.stream().filter(slot -> slot.isUnfinished() && !slot.retainsOldTask()).count();

@@ -83,7 +83,8 @@ final class SlotCauses {
             return predecessor
                     .filter(failed -> mayBeCrashLooping(task, nowMillis) && BindCauses.missingSource(failed).isEmpty())
                     .map(failed -> failures.restarted(failed, task))
-                    .or(() -> RefusedDomains.of(state, task));
+                    .or(() -> RefusedDomains.of(state, task))
+                    .or(() -> HealthCheckCauses.failsAfterEarlyPass(state, task));
         }
         if (predecessor.isPresent()) {
             return predecessor.map(failed -> failures.restarted(failed, task));

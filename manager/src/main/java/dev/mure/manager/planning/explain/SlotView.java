@@ -61,7 +61,8 @@ record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotP
 
     private boolean isHealthy(Task task) {
         boolean recordedHealthy = progress.filter(SlotView::hasStarted).map(SlotProgress::getGood).orElse(true);
-        return TaskStates.isRunning(task) && (recordedHealthy || timeline.healthyAt() <= nowMillis);
+        return TaskStates.isRunning(task) && !timeline.failsCheck()
+                && (recordedHealthy || timeline.healthyAt() <= nowMillis);
     }
 
     /** True if the new task is healthy, and the old task keeps serving for a share stage. */

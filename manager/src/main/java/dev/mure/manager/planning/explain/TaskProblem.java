@@ -57,6 +57,9 @@ public final class TaskProblem {
 
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
     public String describe(Task task) {
+        if (TaskStates.failsAfterEarlyPass(task) && EffectiveTaskState.holdsSlot(state, task)) {
+            return HealthCheckCauses.FAILS_CHECK;
+        }
         if (TaskStates.isDesired(task)) {
             return EffectiveTaskState.isLost(state, task)
                     ? "its node is down"

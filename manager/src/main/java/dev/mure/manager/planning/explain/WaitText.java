@@ -44,7 +44,7 @@ final class WaitText {
     Optional<WaitCondition> of(SlotView slot) {
         Optional<WaitCondition> waiting = slot.isInProgress()
                 ? Optional.of(inProgress(slot).withSuffix(deadlineSuffix(slot)))
-                : retry(slot).or(() -> crashLoop(slot)).or(() -> notRestarted(slot.slot()))
+                : failingCheck(slot).or(() -> retry(slot)).or(() -> crashLoop(slot)).or(() -> notRestarted(slot.slot()))
                         .or(() -> stopping(slot));
         return waiting.map(condition -> condition.forSlot(SlotName.of(state, slot.slot().tasks().getLast())));
     }
@@ -66,6 +66,9 @@ final class WaitText {
             case STOPPING -> stopping(slot).orElseThrow();
             case PREPARED -> prepared(slot, task, onNode);
             case STARTING -> starting(task, onNode);
+            case FAILING_CHECK -> failingCheck(slot).orElseThrow();
+            case HELD -> new WaitCondition(Gate.HEALTH_CHECK,
+                    "runs" + onNode + ", and keeps its old task while another new task fails its health check");
             case MIN_HEALTHY -> running(slot, onNode, "min-healthy");
             case FIRST_BATCH -> running(slot, onNode, FIRST_BATCH);
             case PROBATION -> running(slot, onNode, PROBATION);
@@ -89,6 +92,11 @@ final class WaitText {
         List<Integer> closedPorts = task.getStatus().getContainer().getClosedPortsList();
         return new WaitCondition(Gate.START, "is starting" + onNode
                 + (closedPorts.isEmpty() ? "" : ", and does not listen on port " + closedPorts.getFirst() + " yet"));
+    }
+
+    private Optional<WaitCondition> failingCheck(SlotView slot) {
+        return slot.newTask().filter(_ -> slot.timeline().failsCheck()).map(task -> new WaitCondition(Gate.HEALTH_CHECK,
+                "runs on " + nodeName(task.getNodeId()) + ", but " + HealthCheckCauses.FAILS_CHECK));
     }
 
     private WaitCondition running(SlotView slot, String onNode, String wait) {

@@ -49,6 +49,9 @@ final class Lanes {
         if (probation.holdsLanes()) {
             due.removeIf(slot -> progress.find(slot.number()).filter(SlotProgress.Builder::getOnProbation).isEmpty());
         }
+        if (timing.isHeld()) {
+            due.removeIf(SlotTransition::isRunning);
+        }
         int held = due.isEmpty() ? 0 : lanesHeldByFirstBatch();
         List<SlotTransition> chosen = new ArrayList<>();
         for (SlotTransition transition : firstByPriority(due, free)) {

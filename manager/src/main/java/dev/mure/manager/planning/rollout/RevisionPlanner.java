@@ -141,7 +141,7 @@ public final class RevisionPlanner implements Planner {
             Optional<Task> currentTask = slot.tasks()
                     .stream()
                     .filter(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task))
-                    .filter(current::isUpToDate)
+                    .filter(task -> current.isUpToDate(task) && !TaskStates.failsAfterEarlyPass(task))
                     .findFirst()
                     .or(() -> completedTask(state, current, slot));
             if (currentTask.isEmpty()) {

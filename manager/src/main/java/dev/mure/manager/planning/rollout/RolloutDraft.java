@@ -89,8 +89,8 @@ final class RolloutDraft {
 
     /**
      * Suspends the deadlines of slots that cannot currently be updated, because the node that they are pinned to
-     * accepts no tasks, the registry is unavailable, or their data is still in use or being moved. Restarts the deadlines
-     * of slots that can be updated again.
+     * accepts no tasks, the registry is unavailable, their data is still in use or being moved, or another slot holds
+     * the update. Restarts the deadlines of slots that can be updated again.
      */
     void suspendDeadlines(Set<Integer> updatable, long deadlineMillis) {
         for (SlotProgress.Builder slot : slots.values()) {

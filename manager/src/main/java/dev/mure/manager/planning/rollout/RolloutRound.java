@@ -92,7 +92,7 @@ final class RolloutRound {
         progress.retain(active.slots().stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         Set<Integer> updatable = transitions.stream()
                 .filter(transition -> !transition.waitsForRegistry() && transition.nodeRefusal().isEmpty()
-                        && swaps.dataWaitReason(transition).isEmpty())
+                        && swaps.dataWaitReason(transition).isEmpty() && !isHeldByOtherSlot(transition))
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
         progress.suspendDeadlines(updatable, policy.startDeadline(nowMillis));
@@ -103,6 +103,11 @@ final class RolloutRound {
                     .filter(transition -> transition.isDirty() || progress.started(transition.number())).count();
             progress.rollout().setSlotsTotal(Math.max(progress.rollout().getSlotsTotal(), toUpdate));
         }
+    }
+
+    private boolean isHeldByOtherSlot(SlotTransition transition) {
+        return timing.isHeld() && !transition.serving().isEmpty()
+                && !progress.timelineOf(transition, timing).failsCheck();
     }
 
     /**
@@ -151,6 +156,9 @@ final class RolloutRound {
 
     /** Describes what the first in-progress or failed slot is waiting for; empty if that is unknown. */
     private String describeBlocker() {
+        if (timing.isHeld()) {
+            return "a new task fails its health check";
+        }
         for (SlotTransition transition : transitions) {
             int slot = transition.number();
             if (progress.find(slot).isPresent() && (transition.isDirty() || progress.isInProgress(slot))) {
@@ -173,7 +181,7 @@ final class RolloutRound {
         shares.requeueLostSlots();
         shares.followScaling();
         shares.enforceStartFirst();
-        swaps.advance(transitions, active.omitted(), shares, probation.holdsSwaps());
+        swaps.advance(transitions, active.omitted(), shares, probation.holdsSwaps(), timing.isHeld());
         for (SlotTransition transition : SlotTransition.waitingForNode(state, service, active.slots())) {
             swaps.cancelIfNotStarted(transition);
         }
@@ -185,7 +193,7 @@ final class RolloutRound {
             boolean reached = stages.isReached();
             stages.updateTimers(reached);
             if (reached) {
-                OptionalLong nextCheck = stages.pauseOrPass();
+                OptionalLong nextCheck = timing.isHeld() ? OptionalLong.empty() : stages.pauseOrPass();
                 nextCheck.ifPresent(this::wakeAt);
                 return;
             }
@@ -219,7 +227,7 @@ final class RolloutRound {
     }
 
     private void completeIfDone() {
-        if (!allSlotsUpdated()) {
+        if (!allSlotsUpdated() || timing.isHeld()) {
             return;
         }
         Rollout.Builder rollout = progress.rollout();

@@ -80,6 +80,8 @@ final class SlotOutcomes {
                     firstFailed = failOverdue(transition, slot.get(), progress);
                 }
             }
+        } else if (firstFailed.isEmpty()) {
+            firstFailed = failIfCheckKeepsFailing(transition, progress, plan);
         }
         if (slot.isPresent() && slot.get().getOnProbation()) {
             endProbationIfDue(transition, slot.get(), progress, plan);
@@ -103,6 +105,21 @@ final class SlotOutcomes {
         plan.wakeAt(TimerKey.service(service.getId()), until);
         progress.recordWaitUntil(until, policy);
         progress.extendDeadline(number, policy.startDeadline(until));
+    }
+
+    /** Applies the start deadline to a slot that is not in progress, and whose task's early pass has not lasted. */
+    private Optional<Task> failIfCheckKeepsFailing(SlotTransition transition, RolloutDraft progress,
+            Plan.Builder plan) {
+        SlotTimeline timeline = progress.timelineOf(transition, timing);
+        if (!timeline.failsCheck()) {
+            return Optional.empty();
+        }
+        long deadline = timeline.checkDeadline(policy);
+        if (nowMillis < deadline) {
+            plan.wakeAt(TimerKey.service(service.getId()), deadline);
+            return Optional.empty();
+        }
+        return failOverdue(transition, progress.getOrCreate(transition.number()), progress);
     }
 
     private void endProbationIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
@@ -185,6 +202,9 @@ final class SlotOutcomes {
 
     private void settleWhenHealthy(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
         SlotTimeline timeline = timing.timelineOf(slot, Optional.of(task));
+        if (timeline.phaseEndsAt() == SlotTimeline.UNKNOWN) {
+            return;
+        }
         if (timeline.phase() != SlotPhase.HEALTHY) {
             slot.setDeadlineClockMillis(timeline.startDeadline());
             plan.wakeAt(TimerKey.service(service.getId()), timeline.phaseEndsAt());
@@ -206,17 +226,24 @@ final class SlotOutcomes {
     /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
     private Optional<Task> failOverdue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress) {
         Task overdue = transition.successor().orElseGet(() -> transition.slot().tasks().getLast());
-        String error = overdue.getStatus().getError().isEmpty()
-                ? overdue.getStatus().getMessage()
-                : overdue.getStatus().getError();
-        Optional<Task> counted = countFailure(overdue,
-                "not running within " + RolloutTransitions.formatDuration(policy.startDeadlineMillis())
-                        + (error.isEmpty() ? "" : ": " + error),
-                slot, progress);
+        Optional<Task> counted = countFailure(overdue, describeOverdue(overdue), slot, progress);
         if (!transition.serving().isEmpty()) {
             slot.setRetryClockMillis(Math.max(nowMillis + 1, failureRule.retryAt(overdue)));
         }
-        progress.settle(slot, nowMillis, policy);
+        if (progress.isInProgress(transition.number())) {
+            progress.settle(slot, nowMillis, policy);
+        }
         return counted;
+    }
+
+    private String describeOverdue(Task overdue) {
+        String deadline = RolloutTransitions.formatDuration(policy.startDeadlineMillis());
+        if (TaskStates.failsAfterEarlyPass(overdue)) {
+            return "not healthy within " + deadline + ": its health check passed at first, and then failed";
+        }
+        String error = overdue.getStatus().getError().isEmpty()
+                ? overdue.getStatus().getMessage()
+                : overdue.getStatus().getError();
+        return "not running within " + deadline + (error.isEmpty() ? "" : ": " + error);
     }
 }

@@ -14,6 +14,10 @@ public enum SlotPhase {
     STOPPING,
     /** Waits for the new task to start, and to pass its health check. */
     STARTING,
+    /** Waits for a new task that has passed an early health check, and now fails its checks. */
+    FAILING_CHECK,
+    /** Keeps its old task, because the new task of another slot fails its checks. */
+    HELD,
     /** Waits until the new task has run for the min-healthy time. */
     MIN_HEALTHY,
     /** Keeps its old task beyond the min-healthy time, because it is in the first batch. */

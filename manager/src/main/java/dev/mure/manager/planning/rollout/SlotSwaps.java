@@ -98,8 +98,10 @@ final class SlotSwaps {
      *
      * @param quietSlots the number of slots that the transitions omit
      * @param swapsHeld true if a {@link Probation} forbids such stops too
+     * @param held true if a {@link HealthHold} keeps the old tasks, with either order
      */
-    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, boolean swapsHeld) {
+    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, boolean swapsHeld,
+            boolean held) {
         boolean advancing = progress.isAdvancing();
         DisruptionBudget budget = new DisruptionBudget(state, service,
                 transitions.stream().map(SlotTransition::slot).toList(), quietSlots, nowMillis);
@@ -113,6 +115,9 @@ final class SlotSwaps {
             if (transition.successor().isEmpty()) {
                 retryIfDue(transition, slot);
             } else if (isStartFirst(transition, slot)) {
+                if (held && slot.getGood()) {
+                    continue;
+                }
                 boolean surged = advanceStartFirst(transition, slot, advancing && surgesLeft > 0,
                         shares.retainsOldTask(transition.number()));
                 if (surged) {
@@ -123,7 +128,7 @@ final class SlotSwaps {
                 if (!withinBudget && transition.isReadyToSwap()) {
                     budget.growsAtMillis().ifPresent(this::wakeAt);
                 }
-                boolean stopped = swap(transition, slot, advancing && withinBudget && !swapsHeld);
+                boolean stopped = swap(transition, slot, advancing && withinBudget && !swapsHeld && !held);
                 if (stopped) {
                     stopsLeft--;
                 }

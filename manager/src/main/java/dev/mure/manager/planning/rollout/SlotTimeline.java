@@ -31,6 +31,7 @@ public final class SlotTimeline {
         private final FirstBatch firstBatch;
         private final Probation probation;
         private final StopWaits stopWaits;
+        private final boolean held;
         private final long delayMillis;
         private final long nowMillis;
 
@@ -40,6 +41,7 @@ public final class SlotTimeline {
             this.firstBatch = new FirstBatch(rollout);
             this.probation = new Probation(state, service, rollout);
             this.stopWaits = new StopWaits(state);
+            this.held = HealthHold.isInEffect(state, service, rollout);
             this.delayMillis = StateTime.millis(rollout.getPolicy().getDelay());
             this.nowMillis = nowMillis;
         }
@@ -61,6 +63,11 @@ public final class SlotTimeline {
         /** Returns the time until which slots on probation keep all others queued; 0 if none does. */
         public long queueHeldUntil() {
             return probation.holdsLanesUntil();
+        }
+
+        /** True while a new task that fails its health check holds the whole update. */
+        public boolean isHeld() {
+            return held;
         }
 
         Probation probation() {
@@ -116,7 +123,18 @@ public final class SlotTimeline {
                 : Optional.empty();
     }
 
+    /** True if the new task fails its health check after an early pass, which may also begin after the slot settled. */
+    public boolean failsCheck() {
+        return running.isPresent() && HealthHold.isFailing(rules.rollout, progress, running.get());
+    }
+
     private SlotPhase runningPhase() {
+        if (failsCheck()) {
+            return SlotPhase.FAILING_CHECK;
+        }
+        if (rules.held && MinHealthy.taskAlongside(rules.state, running.orElseThrow()).isPresent()) {
+            return SlotPhase.HELD;
+        }
         long takesOverAt = takesOverAt();
         if (takesOverAt <= rules.nowMillis) {
             return SlotPhase.HEALTHY;
@@ -140,7 +158,7 @@ public final class SlotTimeline {
             case STOPPING -> awaitedStop().orElseThrow().killAtMillis();
             case MIN_HEALTHY, FIRST_BATCH, PROBATION, HEALTHY -> takesOverAt();
             case DELAY, HOLDING_LANE -> laneFreeAt();
-            case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, SETTLED -> UNKNOWN;
+            case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, FAILING_CHECK, HELD, SETTLED -> UNKNOWN;
         };
     }
 
@@ -178,6 +196,15 @@ public final class SlotTimeline {
     /** Returns the slot's start deadline, extended by a probation, for which the policy does not allow. */
     long startDeadline() {
         return Math.max(progress.getDeadlineClockMillis(), probationKeepsOldTaskUntil());
+    }
+
+    /**
+     * Returns the time at which a slot that is not in progress fails, if its running task then fails its check. A task
+     * that a restart or a scale-up has created gets a whole start deadline too.
+     */
+    long checkDeadline(UpdatePolicy policy) {
+        return Math.max(progress.getDeadlineClockMillis(),
+                policy.startDeadline(running.orElseThrow().getStatus().getRunningClockMillis()));
     }
 
     /**

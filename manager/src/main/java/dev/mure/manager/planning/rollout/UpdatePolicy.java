@@ -65,7 +65,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
     }
 
     /** Returns the state time by which a task that may start at the given time must be healthy. */
-    long startDeadline(long atMillis) {
+    public long startDeadline(long atMillis) {
         return atMillis + startDeadlineMillis() + minHealthyMillis();
     }
 

@@ -22,7 +22,8 @@ public final class ReadySteps {
     private final boolean rollback;
     private final JobWaits jobWaits;
     private final SortedMap<String, StackStep> byName = new TreeMap<>();
-    /** The unfinished dependencies of each service, including those reached through unchanged services. */
+    private final ProvisionalDependencies provisional;
+    /** The dependencies of each service, including those reached through finished steps. */
     private final SortedMap<String, List<String>> dependencies = new TreeMap<>();
 
     /**
@@ -30,19 +31,20 @@ public final class ReadySteps {
      *
      * @param rollout a rollout whose steps are in {@link StackOrder}
      */
-    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobWaits) {
+    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobWaits, long nowMillis) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
         this.rollback = StackStates.isRollback(rollout);
         this.jobWaits = jobWaits;
+        this.provisional = new ProvisionalDependencies(state, rollout, nowMillis);
         for (StackStep step : steps) {
             byName.put(step.getServiceName(), step);
             dependencies.put(step.getServiceName(), rollback
                     ? List.of()
                     : stepsNamed(step.getDependsOnList())
-                            .flatMap(other -> isUnfinished(other)
-                                    ? Stream.of(other.getServiceName())
-                                    : dependencies(other))
+                            .flatMap(other -> Stream.concat(Stream.of(other),
+                                    isUnfinished(other) ? Stream.empty() : dependencies(other)))
+                            .map(StackStep::getServiceName)
                             .distinct()
                             .toList());
         }
@@ -67,14 +69,14 @@ public final class ReadySteps {
             Stream<String> previousOwners = stepsNamed(step.getTakesOverFromList())
                     .filter(owner -> owner.getGoes() ? isUnfinished(owner) : owner.getProgress() == Progress.WAITING)
                     .map(StackStep::getServiceName);
-            return Stream.concat(dependencies(step), previousOwners).distinct().toList();
+            return Stream.concat(awaitedDependencies(step), previousOwners).distinct().toList();
         }
         // A service that is being removed serves as long as possible: until all other steps are done, or until the
         // first step that takes over from it is due.
         return steps.stream()
                 .filter(newOwner -> newOwner.getTakesOverFromList().contains(step.getServiceName()))
                 .findFirst()
-                .map(this::dependencies)
+                .map(this::awaitedDependencies)
                 .orElseGet(() -> steps.stream().filter(other -> !other.getGoes() && isUnfinished(other))
                         .filter(other -> !rollback || jobWaits.blockingJob(other).isEmpty()
                                 || other.getDependsOnList().contains(step.getServiceName()))
@@ -82,8 +84,32 @@ public final class ReadySteps {
                 .toList();
     }
 
-    private Stream<String> dependencies(StackStep step) {
-        return dependencies.getOrDefault(step.getServiceName(), List.of()).stream();
+    /** Describes the wait for the result of {@link #awaitedServices}. */
+    public String describeWait(List<String> awaited) {
+        return "waits for " + String.join(", ", awaited)
+                + (stepsNamed(awaited).anyMatch(ReadySteps::isUnfinished) ? "" : " to pass a regular health check");
+    }
+
+    /** Returns the failure of a finished step, if a dependent has waited for its health in vain. */
+    public Optional<StepStatus> failureOf(StackStep step) {
+        if (rollback || isUnfinished(step)) {
+            return Optional.empty();
+        }
+        return provisional.failure(step).filter(_ -> steps.stream()
+                .anyMatch(other -> awaitedDependencies(other).anyMatch(step.getServiceName()::equals)));
+    }
+
+    /** Returns the unfinished dependencies, or else those whose health is provisional. */
+    private Stream<String> awaitedDependencies(StackStep step) {
+        List<StackStep> awaited = dependencies(step).filter(ReadySteps::isUnfinished).toList();
+        if (awaited.isEmpty() && step.getProgress() == Progress.WAITING && provisional.startsTasks(step)) {
+            awaited = dependencies(step).filter(provisional::isAwaited).toList();
+        }
+        return awaited.stream().map(StackStep::getServiceName);
+    }
+
+    private Stream<StackStep> dependencies(StackStep step) {
+        return stepsNamed(dependencies.getOrDefault(step.getServiceName(), List.of()));
     }
 
     private Stream<StackStep> stepsNamed(List<String> names) {

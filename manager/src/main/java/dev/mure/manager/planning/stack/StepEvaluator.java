@@ -6,6 +6,7 @@ import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.SlowStops;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.rollout.StopWaits;
@@ -187,25 +188,39 @@ public final class StepEvaluator {
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
-        List<Slot> unfinishedSlots = slots.stream().filter(slot -> !isDone(service, current, slot)).toList();
+        List<Slot> unfinishedSlots = slots.stream()
+                .filter(slot -> !isDone(service, current, slot) && !isWithinNodeGrace(service, slot)).toList();
         if (!unfinishedSlots.isEmpty()) {
             return statusOfUnfinished(step, service, slots, unfinishedSlots);
         }
         boolean allSlotsCreated = service.hasGlobal()
                 ? !slots.isEmpty() || !GlobalPlanner.hasEligibleNodes(state, service)
                 : slots.size() == service.getReplicated().getReplicas();
-        boolean monitoring = !service.hasJob() && !slots.isEmpty()
-                && state.currentRevision(service)
-                        .filter(revision -> revision.getStable() || !revision.getFailedRequests().isEmpty()).isEmpty();
+        // A task that fails its check keeps its revision from becoming stable, which a rollback does not wait for.
+        boolean monitoring =
+                !service.hasJob() && !slots.isEmpty() && isUnproven(service) && !(rollback && slots.stream()
+                        .flatMap(slot -> slot.desiredTasks().stream()).anyMatch(TaskStates::failsAfterEarlyPass));
         return allSlotsCreated && !monitoring
                 ? StepStatus.HEALTHY
                 : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being monitored" : "");
+    }
+
+    private boolean isUnproven(Service service) {
+        return state.currentRevision(service)
+                .filter(revision -> revision.getStable() || !revision.getFailedRequests().isEmpty()).isEmpty();
+    }
+
+    /** The operator has chosen not to replace such a slot's task yet. That is no evidence for a new release, though. */
+    private boolean isWithinNodeGrace(Service service, Slot slot) {
+        return !service.hasJob() && !isUnproven(service) && slot.desiredTasks().size() == 1
+                && nowMillis < NodeGrace.endMillis(state, slot.desiredTasks().getFirst());
     }
 
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {
         return service.hasJob()
                 ? JobRuns.isFinished(state, service, slot)
                 : slot.tasks().stream().filter(current::isUpToDate)
+                        .filter(task -> rollback || !TaskStates.failsAfterEarlyPass(task))
                         .anyMatch(task -> EffectiveTaskState.hasSucceeded(state, task) || isActive(task));
     }
 

@@ -164,7 +164,8 @@ public final class SlotIndex {
     }
 
     private static boolean runsAsDesired(Task task) {
-        return TaskStates.isRunning(task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
+        return TaskStates.isRunning(task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && !TaskStates.failsAfterEarlyPass(task);
     }
 
     private static boolean isInTransition(Task task) {

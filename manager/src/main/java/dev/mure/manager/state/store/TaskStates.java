@@ -1,5 +1,6 @@
 package dev.mure.manager.state.store;
 
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -35,6 +36,16 @@ public final class TaskStates {
     /** True if the task's observed state is RUNNING, whatever its desired state. */
     public static boolean isRunning(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
+    }
+
+    /** True if the task has passed an early health check, but none of the engine's. It may have terminated since. */
+    public static boolean isProvisional(Task task) {
+        return task.getStatus().getContainer().getProvisionalHealth() != ProvisionalHealth.NOT_PROVISIONAL;
+    }
+
+    /** True if the task is RUNNING only because of an early health check, and has failed its latest check. */
+    public static boolean failsAfterEarlyPass(Task task) {
+        return isRunning(task) && task.getStatus().getContainer().getProvisionalHealth() == ProvisionalHealth.FAILING;
     }
 
     /** True if the task's program may have written. Older agents indicate that only by an exit code. */

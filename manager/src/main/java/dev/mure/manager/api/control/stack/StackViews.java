@@ -115,7 +115,7 @@ public final class StackViews {
         rollback.ifPresent(target -> view.addAllRollbackTargets(StackRollbackPlan.describeTargets(state, target)));
         SortedMap<String, StepStatus> statuses = StepEvaluator.evaluate(state, rollout, nowMillis);
         JobWaits jobs = new JobWaits(state, rollout, nowMillis);
-        ReadySteps readySteps = new ReadySteps(state, rollout, jobs);
+        ReadySteps readySteps = new ReadySteps(state, rollout, jobs, nowMillis);
         SortedSet<String> withoutStep = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
             if (step.getProgress() == Progress.DONE) {
@@ -141,7 +141,7 @@ public final class StackViews {
                         .setMessage(job.map(holder -> waitMessage(step, holder)).orElseGet(() -> awaited.isEmpty()
                                 ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::message)
                                         .orElse("")
-                                : "waits for " + String.join(", ", awaited))));
+                                : readySteps.describeWait(awaited))));
             }
         }
         withoutStep.forEach(service -> view.addServices(viewWithCounts(service)));

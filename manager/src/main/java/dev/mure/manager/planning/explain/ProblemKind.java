@@ -25,6 +25,8 @@ public enum ProblemKind {
     VOLUME_OUTDATED,
     // Services do not share a volume that they all name.
     VOLUME_SPLIT,
+    // A service has started without existing data, because its constraints exclude that node.
+    VOLUME_DATA_EXCLUDED,
     // Problems of a move or restore of a volume.
     VOLUME_MOVING, MOVE_CANCELLED,
     // A task cannot be prepared or started.

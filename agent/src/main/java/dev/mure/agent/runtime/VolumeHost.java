@@ -27,6 +27,13 @@ public interface VolumeHost {
      */
     record VolumeUser(ContainerRef container, String name, String nodeId, boolean paused) {}
 
+    /**
+     * A writable mount of a running or paused container.
+     *
+     * @param source a volume's name, or a host path
+     */
+    record ForeignMount(ForeignWriter writer, String source) {}
+
     /** A pause of containers, which ends at its limit whatever happens to the agent. */
     interface ContainerPause extends AutoCloseable {
 
@@ -63,9 +70,8 @@ public interface VolumeHost {
     /** Returns the containers that can write to the volume now or after a pause, sorted by name. */
     List<VolumeUser> users(String name) throws ContainerRuntimeException, InterruptedException;
 
-    /** Returns those of the volume's {@link #users} that mount it writable, except the node's own tasks. */
-    List<ForeignWriter> foreignWriters(String name, String nodeId)
-            throws ContainerRuntimeException, InterruptedException;
+    /** Returns the writable mounts of all containers but the node's own tasks, sorted by container name. */
+    List<ForeignMount> foreignMounts(String nodeId) throws ContainerRuntimeException, InterruptedException;
 
     /** Pauses running containers for at most the limit. */
     ContainerPause pause(List<ContainerRef> containers, Duration limit)

@@ -1,8 +1,10 @@
 package dev.mure.agent.session;
 
+import dev.mure.agent.runtime.PathCalls;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.PathCopy;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -14,9 +16,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Reports what the host has at the source of a bind mount. It reads only metadata. */
@@ -31,21 +34,19 @@ final class PathInspector {
 
     private PathInspector() {}
 
-    /** Inspects the paths, and spends about half of the timeout at most on large directories. */
-    static List<PathCopy> inspect(List<String> paths, Duration timeout) {
-        List<PathCopy> copies = new ArrayList<>();
-        for (String path : paths) {
-            copies.add(inspect(path, System.nanoTime() + timeout.toNanos() / 2 / paths.size()));
-        }
-        return copies;
+    /** Returns the copies of the paths that do not hang. Spends about half of the timeout at most on large directories. */
+    static Map<String, PathCopy> inspect(List<String> paths, Duration timeout) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos() / 2;
+        return PathCalls.runAll(paths, timeout.dividedBy(4).multipliedBy(3), path -> inspect(path, deadlineNanos));
     }
 
-    private static PathCopy inspect(String name, long deadlineNanos) {
+    static PathCopy inspect(String name, long deadlineNanos) {
         PathCopy.Builder copy = PathCopy.newBuilder().setPath(name);
         try {
             Path path = Path.of(name);
             BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
-            copy.setKind(attributes.isOther() ? PathCopy.Kind.SPECIAL : PathCopy.Kind.EMPTY);
+            copy.setKind(attributes.isOther() ? PathCopy.Kind.SPECIAL : PathCopy.Kind.EMPTY)
+                    .setFile(attributes.isRegularFile());
             if (attributes.isDirectory()) {
                 // The root is no service's data, and leads to every other file system.
                 boolean complete = path.getNameCount() > 0 && scan(path, copy, deadlineNanos);
@@ -55,12 +56,30 @@ final class PathInspector {
             } else if (attributes.isRegularFile() && attributes.size() > 0) {
                 addFile(copy, attributes);
             }
-            return copy.setShared(NETWORK_FILE_SYSTEMS.contains(Files.getFileStore(path).type())).build();
+            // Read last, because the calls above trigger an automount.
+            String mounts = new String(Files.readAllBytes(Path.of("/proc/self/mounts")), StandardCharsets.UTF_8);
+            return copy.setShared(isShared(path.toRealPath(), mounts)).build();
         } catch (NoSuchFileException e) {
             return copy.setKind(PathCopy.Kind.MISSING).build();
         } catch (IOException | InvalidPathException e) {
             return copy.build(); // The engine may have more permissions, or a locale that can encode the path.
         }
+    }
+
+    /** Takes the last entry of the nearest mount point. The JDK takes the first, which for an automount is autofs. */
+    static boolean isShared(Path realPath, String mountTable) {
+        Map<String, String> types = new HashMap<>();
+        for (String line : mountTable.lines().toList()) {
+            String[] fields = line.split(" ", -1);
+            if (fields.length > 2) {
+                types.put(fields[1].translateEscapes(), fields[2]);
+            }
+        }
+        Path mountPoint = realPath;
+        while (mountPoint != null && !types.containsKey(mountPoint.toString())) {
+            mountPoint = mountPoint.getParent();
+        }
+        return mountPoint != null && NETWORK_FILE_SYSTEMS.contains(types.get(mountPoint.toString()));
     }
 
     /** Visits a tree breadth first, without following links. Returns false if it may have missed a file. */

@@ -24,6 +24,7 @@ import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.RunningTask;
 import dev.mure.v1.StreamOpened;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -121,9 +122,16 @@ public final class QueryHandler {
                 request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(), timeout);
     }
 
-    private static AgentResponse inspectPaths(PathList queried, Duration timeout, AgentResponse.Builder response) {
+    private static AgentResponse inspectPaths(PathList queried, Duration timeout, AgentResponse.Builder response)
+            throws InterruptedException {
         PathList.Builder missing = PathList.newBuilder();
-        for (PathCopy copy : PathInspector.inspect(queried.getPathsList(), timeout)) {
+        Map<String, PathCopy> copies = PathInspector.inspect(queried.getPathsList(), timeout);
+        for (String path : queried.getPathsList()) {
+            PathCopy copy = copies.get(path);
+            if (copy == null) {
+                response.addHungPaths(path);
+                continue;
+            }
             response.addPathCopies(copy);
             if (copy.getKind() == PathCopy.Kind.MISSING) {
                 missing.addPaths(copy.getPath());

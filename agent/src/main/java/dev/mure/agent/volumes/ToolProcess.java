@@ -1,10 +1,12 @@
 package dev.mure.agent.volumes;
 
+import dev.mure.agent.runtime.PathCalls;
 import dev.mure.agent.runtime.WorkloadPriority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +43,7 @@ final class ToolProcess implements AutoCloseable {
             Pattern.compile("(?i)PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY");
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration DIRECTORY_TIMEOUT = Duration.ofMinutes(1);
     private static final int MAX_LINE_BYTES = 8 << 10;
     private static final int MAX_MESSAGES = 20;
 
@@ -75,12 +78,16 @@ final class ToolProcess implements AutoCloseable {
         });
     }
 
-    static ToolProcess start(Path directory, List<String> command) throws IOException {
+    static ToolProcess start(Path directory, List<String> command) throws IOException, InterruptedException {
         return start(directory, command, Map.of(), _ -> true);
     }
 
     static ToolProcess start(Path directory, List<String> command, Map<String, String> environment,
-            Predicate<String> isMessage) throws IOException {
+            Predicate<String> isMessage) throws IOException, InterruptedException {
+        // Entering a directory that hangs would block the launcher, and with it the programs of all other volumes.
+        if (PathCalls.run(directory.toString(), DIRECTORY_TIMEOUT, () -> Files.exists(directory)).isEmpty()) {
+            throw VolumeException.retryable(directory + " does not respond");
+        }
         List<String> wrapped = new ArrayList<>(WRAPPER);
         wrapped.addAll(WorkloadPriority.commandPrefix());
         wrapped.addAll(command);

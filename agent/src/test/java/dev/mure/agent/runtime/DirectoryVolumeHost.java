@@ -105,9 +105,11 @@ public final class DirectoryVolumeHost implements VolumeHost {
     }
 
     @Override
-    public List<ForeignWriter> foreignWriters(String name, String nodeId) {
-        return users(name).stream().filter(user -> !user.nodeId().equals(nodeId))
-                .map(user -> ForeignWriter.newBuilder().setName(user.name()).build()).toList();
+    public List<ForeignMount> foreignMounts(String nodeId) {
+        return users.keySet().stream().flatMap(source -> users(source).stream()
+                .filter(user -> !user.nodeId().equals(nodeId))
+                .map(user -> new ForeignMount(ForeignWriter.newBuilder().setName(user.name()).build(), source)))
+                .toList();
     }
 
     @Override

@@ -2,7 +2,9 @@ package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectVolumeResponse;
+import com.github.dockerjava.api.command.ListContainersCmd;
 import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -31,6 +33,7 @@ import java.util.function.Function;
 final class DockerVolumeHost implements VolumeHost {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(3);
     /** Deleting takes as long as the volume has files. */
     private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(10);
     private static final int NOT_FOUND = 404;
@@ -130,7 +133,7 @@ final class DockerVolumeHost implements VolumeHost {
     @Override
     public List<VolumeUser> users(String name) throws ContainerRuntimeException, InterruptedException {
         List<VolumeUser> users = new ArrayList<>();
-        for (Container container : containersWith(name)) {
+        for (Container container : containers(docker -> docker.listContainersCmd().withVolumeFilter(List.of(name)))) {
             users.add(new VolumeUser(new ContainerRef(label(container, ContainerLabels.TASK), container.getId()),
                     nameOf(container), label(container, ContainerLabels.NODE), "paused".equals(container.getState())));
         }
@@ -138,25 +141,42 @@ final class DockerVolumeHost implements VolumeHost {
     }
 
     @Override
-    public List<ForeignWriter> foreignWriters(String name, String nodeId)
-            throws ContainerRuntimeException, InterruptedException {
-        List<ForeignWriter> writers = new ArrayList<>();
-        for (Container container : containersWith(name)) {
-            boolean writes = container.getMounts().stream()
-                    .anyMatch(mount -> name.equals(mount.getName()) && Boolean.TRUE.equals(mount.getRw()));
-            if (writes && !label(container, ContainerLabels.NODE).equals(nodeId)) {
-                writers.add(ForeignWriter.newBuilder().setName(nameOf(container)).setImage(container.getImage())
-                        .setComposeProject(label(container, "com.docker.compose.project"))
-                        .setComposeService(label(container, "com.docker.compose.service")).build());
+    public List<ForeignMount> foreignMounts(String nodeId) throws ContainerRuntimeException, InterruptedException {
+        List<ForeignMount> mounts = new ArrayList<>();
+        for (Container container : containers(DockerClient::listContainersCmd)) {
+            List<String> sources = Objects.requireNonNullElse(container.getMounts(), List.<ContainerMount>of()).stream()
+                    .filter(mount -> Boolean.TRUE.equals(mount.getRw()))
+                    .map(mount -> mount.getName() == null || mount.getName().isEmpty()
+                            ? mount.getSource()
+                            : mount.getName())
+                    .filter(Objects::nonNull).toList();
+            if (!sources.isEmpty() && !label(container, ContainerLabels.NODE).equals(nodeId)) {
+                ForeignWriter writer =
+                        ForeignWriter.newBuilder().setName(nameOf(container)).setImage(imageOf(container))
+                                .setComposeProject(label(container, "com.docker.compose.project"))
+                                .setComposeService(label(container, "com.docker.compose.service")).build();
+                sources.forEach(source -> mounts.add(new ForeignMount(writer, source)));
             }
         }
-        return writers;
+        return mounts;
     }
 
-    private List<Container> containersWith(String volume) throws ContainerRuntimeException, InterruptedException {
-        return call("list containers with " + volume,
-                docker -> docker.listContainersCmd().withVolumeFilter(List.of(volume)).exec())
-                .stream().sorted(Comparator.comparing(DockerVolumeHost::nameOf)).toList();
+    /** The list has only the image's id once its tag has moved, for example by a pull. */
+    private String imageOf(Container container) throws InterruptedException {
+        try {
+            return container.getImage().startsWith("sha256:")
+                    ? engine.call("inspect " + nameOf(container), INSPECT_TIMEOUT,
+                            docker -> docker.inspectContainerCmd(container.getId()).exec().getConfig().getImage())
+                    : container.getImage();
+        } catch (EngineApiException | ContainerRuntimeException e) {
+            return container.getImage(); // One container that is gone or stuck must not hide the others.
+        }
+    }
+
+    private List<Container> containers(Function<DockerClient, ListContainersCmd> request)
+            throws ContainerRuntimeException, InterruptedException {
+        return call("list containers", docker -> request.apply(docker).exec()).stream()
+                .sorted(Comparator.comparing(DockerVolumeHost::nameOf)).toList();
     }
 
     private static String nameOf(Container container) {

@@ -66,8 +66,7 @@ final class ProcessExec implements RunningCommand {
 
     /** Starts the command. If it cannot be started, the returned command exits immediately and outputs the reason. */
     static RunningCommand start(TaskDirectory directory, ProcessLauncher launcher, TaskCommand command,
-            TaskExit taskExit)
-            throws ContainerRuntimeException {
+            TaskExit taskExit) throws ContainerRuntimeException, InterruptedException {
         try {
             ProcessPlan plan = directory.plan().orElseThrow(() -> notRunning(directory));
             if (directory.command().filter(ProcessIdentity::isAlive).isEmpty()) {
@@ -83,7 +82,7 @@ final class ProcessExec implements RunningCommand {
     }
 
     private static RunningCommand start(ProcessPlan plan, Map<String, String> environment, ProcessLauncher launcher,
-            TaskCommand command, TaskExit taskExit) {
+            TaskCommand command, TaskExit taskExit) throws InterruptedException {
         try {
             ProcessBuilder builder = launcher.builder(plan.withVariables(environment), commandLine(plan, command))
                     .directory(Path.of(plan.directory()).resolve(command.getDir()).toFile());
@@ -98,7 +97,8 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    private static List<String> commandLine(ProcessPlan plan, TaskCommand command) throws ContainerRuntimeException {
+    private static List<String> commandLine(ProcessPlan plan, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
         if (!command.getUser().isEmpty() && !command.getUser().equals(System.getProperty("user.name"))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "user " + command.getUser()
                     + ": the process runtime runs commands as the agent's own user, "

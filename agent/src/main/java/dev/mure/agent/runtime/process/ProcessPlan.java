@@ -3,10 +3,12 @@ package dev.mure.agent.runtime.process;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.PathCalls;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -143,8 +145,15 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
      * @throws ContainerRuntimeException APPLICATION, with the message of a container engine, if there is no such
      *     executable
      */
-    Path resolveExecutable(List<String> argv) throws ContainerRuntimeException {
+    Path resolveExecutable(List<String> argv) throws ContainerRuntimeException, InterruptedException {
         String name = argv.getFirst();
+        // The name leads to different paths in each task.
+        return PathCalls.run(name + " of " + taskId, Duration.ofMinutes(1), () -> findExecutable(name))
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                        "exec: \"" + name + "\": the file system does not respond"));
+    }
+
+    private Path findExecutable(String name) throws ContainerRuntimeException {
         if (!Files.isDirectory(workingDirectory())) {
             throw applicationError("chdir to cwd (\"" + directory + "\"): no such directory");
         }

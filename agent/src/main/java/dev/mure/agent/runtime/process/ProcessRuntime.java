@@ -439,7 +439,7 @@ public final class ProcessRuntime implements ContainerRuntime {
                         : List.of());
     }
 
-    private static Path resolveExecutable(ProcessPlan plan) throws ContainerRuntimeException {
+    private static Path resolveExecutable(ProcessPlan plan) throws ContainerRuntimeException, InterruptedException {
         try {
             return plan.resolveExecutable(plan.command());
         } catch (ContainerRuntimeException e) {

@@ -5,17 +5,22 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.service.ForeignWriters;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RollBackStackResponse;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackRollout;
@@ -26,12 +31,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
  * Queries the nodes for the volumes and bind sources of a request, and extends its decision by the responses. That
- * happens before the decision, so that the leader's thread never waits for a node.
+ * happens before the decision, so that the leader's thread never waits for a node. A request that cannot start a task
+ * queries no node.
  */
 public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> state) {
 
@@ -42,7 +50,12 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         if (Caller.current().kind() == Caller.Kind.READER) {
             return decision;
         }
-        return adoptingVolumes(surveyPaths(List.of(spec)).inService(decision), List.of(spec));
+        List<ServiceSpec> specs = startedBy(decision, List.of(spec));
+        if (specs.isEmpty()) {
+            return decision;
+        }
+        SurveyedPaths paths = surveyPaths(specs);
+        return withVolumesAndWriters(paths.inService(decision), specs, paths);
     }
 
     /** Also surveys the paths of services that the deployment may remove, because its rollback would bring them back. */
@@ -55,7 +68,12 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         }
         Map<String, ServiceSpec> withMembers = memberSpecs(state.get(), stack.getName());
         specs.forEach(spec -> withMembers.put(spec.getName(), spec));
-        return adoptingVolumes(surveyPaths(withMembers.values()).inStack(stack.getName(), deployment), specs);
+        List<ServiceSpec> starting = startedBy(deployment, specs);
+        if (starting.isEmpty()) {
+            return deployment;
+        }
+        SurveyedPaths paths = surveyPaths(withMembers.values());
+        return withVolumesAndWriters(paths.inStack(stack.getName(), deployment), starting, paths);
     }
 
     /** A dry run shows which services the rollback brings back. Their volumes have records already. */
@@ -64,13 +82,15 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         ClusterState before = state.get();
         ClusterState after;
         try {
-            after = NextState.of(before, rollback.decide(before, nowMillis).mutations(), nowMillis);
+            after = dryRun(rollback, before, nowMillis);
         } catch (RejectedException e) {
             return rollback; // Left to the decision, whose state may be newer.
         }
+        if (after.index() == before.index()) {
+            return rollback;
+        }
         Map<String, ServiceSpec> specs = memberSpecs(after, stack);
-        StackRollout rollout = after.objectNamed(NamedObject.KindCase.STACK, stack)
-                .orElseGet(NamedObject::getDefaultInstance).getStack().getRollout();
+        StackRollout rollout = rolloutOf(after, stack);
         for (StackStep step : rollout.getStepsList()) {
             ServiceVersion target = StackStates.isRollback(rollout) ? step.getBefore() : step.getNext();
             if (target.hasSpec()) {
@@ -80,16 +100,58 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         return surveyPaths(specs.values()).inStack(stack, rollback);
     }
 
-    private <R extends Message> Decision<R> adoptingVolumes(Decision<R> decision, List<ServiceSpec> specs)
-            throws InterruptedException {
-        return VolumeAdoption.extend(decision, specs,
-                new VolumeQuery(agents, state).run(VolumeAdoption.unknownVolumes(state.get(), specs)));
+    /** Returns the specs with mounts for which a dry run shows that tasks may start. */
+    private List<ServiceSpec> startedBy(Decision<?> decision, List<ServiceSpec> specs) {
+        List<ServiceSpec> mounting =
+                specs.stream().filter(spec -> spec.getTask().getContainer().getMountsCount() > 0).toList();
+        if (mounting.isEmpty()) {
+            return mounting;
+        }
+        ClusterState before = state.get();
+        try {
+            ClusterState after = dryRun(decision, before, before.clockMillis());
+            return mounting.stream().filter(spec -> mayStartTasks(before, after, spec)).toList();
+        } catch (RejectedException e) {
+            return mounting; // Left to the decision, whose state may be newer.
+        }
+    }
+
+    private static ClusterState dryRun(Decision<?> decision, ClusterState before, long nowMillis)
+            throws RejectedException {
+        return NextState.of(before, decision.decide(before, nowMillis).mutations(), nowMillis);
+    }
+
+    /** True if the service is new, gets a revision or more replicas, resumes its rollout, or waits for its step. */
+    private static boolean mayStartTasks(ClusterState before, ClusterState after, ServiceSpec spec) {
+        Service old = before.serviceByName(spec.getName()).orElse(null);
+        Service next = after.serviceByName(spec.getName()).orElse(null);
+        StackRollout deployment = rolloutOf(after, StackLabel.stackOf(spec.getLabelsList()).orElse(""));
+        return old == null || next == null || next.getRevision() != old.getRevision()
+                || next.getReplicated().getReplicas() > old.getReplicated().getReplicas()
+                || !before.rollout(old.getId()).map(Rollout::getState)
+                        .equals(after.rollout(old.getId()).map(Rollout::getState))
+                || (deployment.getIndex() > before.index() && deployment.getStepsList().stream()
+                        .anyMatch(step -> step.hasNext() && step.getServiceName().equals(spec.getName())));
+    }
+
+    private static StackRollout rolloutOf(ClusterState state, String stack) {
+        return state.objectNamed(NamedObject.KindCase.STACK, stack).orElseGet(NamedObject::getDefaultInstance)
+                .getStack().getRollout();
+    }
+
+    private <R extends Message> Decision<R> withVolumesAndWriters(Decision<R> decision, List<ServiceSpec> starting,
+            SurveyedPaths paths) throws InterruptedException {
+        ForeignWriters writers = new ForeignWriters(state.get(), starting);
+        Set<String> sources = new TreeSet<>(writers.sources());
+        sources.addAll(VolumeAdoption.unknownVolumes(state.get(), starting));
+        VolumeSurvey survey = new VolumeQuery(agents, state).run(sources);
+        return writers.extend(VolumeAdoption.extend(decision, starting, survey), survey,
+                new PathCopies(paths.copies()));
     }
 
     private SurveyedPaths surveyPaths(Collection<ServiceSpec> specs) throws InterruptedException {
-        List<ServiceSpec> scheduled = specs.stream().filter(spec -> !spec.hasGlobal() && !spec.hasGlobalJob()).toList();
-        return new SurveyedPaths(scheduled,
-                new HostPathQuery(agents, state).onAllNodes(SurveyedPaths.pathsOf(scheduled)));
+        List<ServiceSpec> list = List.copyOf(specs);
+        return new SurveyedPaths(list, new HostPathQuery(agents, state).onAllNodes(SurveyedPaths.pathsOf(list)));
     }
 
     private static Map<String, ServiceSpec> memberSpecs(ClusterState state, String stack) {

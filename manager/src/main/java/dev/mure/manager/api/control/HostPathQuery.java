@@ -97,7 +97,7 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
                 .flatMap(List::stream).toList();
     }
 
-    /** Returns one copy for each path, or none if the node does not respond. */
+    /** Returns one copy for each path that does not hang, or none if the node does not respond. */
     private List<PathCopy> queryNode(String nodeId, Set<String> paths, Deadline deadline, ReconnectGrace grace)
             throws InterruptedException {
         AgentQuery query =
@@ -113,8 +113,10 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
         // An invalid time would make the scheduler throw.
         response.getPathCopiesList().stream().filter(copy -> Timestamps.isValid(copy.getChangedAt()))
                 .forEach(copy -> reported.put(copy.getPath(), copy));
-        return paths.stream().map(path -> reported.getOrDefault(path, PathCopy.getDefaultInstance()).toBuilder()
-                .setPath(path).setNodeId(nodeId).build()).toList();
+        return paths.stream().filter(path -> !response.getHungPathsList().contains(path))
+                .map(path -> reported.getOrDefault(path, PathCopy.getDefaultInstance()).toBuilder()
+                        .setPath(path).setNodeId(nodeId).build())
+                .toList();
     }
 
     private static NodeSample sample(List<Node> nodes, Predicate<Node> filter) {

@@ -35,8 +35,7 @@ public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
         AgentQuery query =
                 AgentQuery.newBuilder().setFindVolumes(FindVolumes.newBuilder().addAllVolumes(volumes)).build();
         ReconnectGrace grace = new ReconnectGrace(state);
-        List<Node> nodes = state.get().nodes().stream()
-                .filter(node -> node.getDescription().getRuntime().equals("docker") && !node.getLeaving()).toList();
+        List<Node> nodes = state.get().nodes().stream().filter(VolumeSurvey::includes).toList();
         List<AgentResponse> responses = FanOut.queryAll(nodes, node -> queryNode(node, query, deadline, grace));
         List<VolumeSurvey.Copy> copies = new ArrayList<>();
         Set<String> silent = new HashSet<>();

@@ -43,7 +43,7 @@ public record RemoveVolume(String name, boolean outdatedOnly) implements Decisio
         MoveStart.requireNoMove(pending, name);
         List<VolumeHolder> holders = volume.getVolume().getHoldersList().stream()
                 .filter(holder -> !outdatedOnly || holder.getOutdated()).toList();
-        if (holders.isEmpty()) {
+        if (outdatedOnly && holders.isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "volume " + name + " has no outdated copy");
         }

@@ -108,6 +108,9 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
         PathCopies found = new PathCopies(copies);
         Set<String> warnings = new LinkedHashSet<>();
         for (ServiceSpec spec : specs) {
+            if (spec.hasGlobal() || spec.hasGlobalJob()) {
+                continue; // Its tasks have no choice of nodes.
+            }
             List<String> paths = new ArrayList<>(found.dataPaths(spec.getTask()));
             paths.removeIf(TaskTemplate::isTemplated);
             state.serviceByName(spec.getName())

@@ -6,6 +6,7 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.VolumeGroups;
 import dev.mure.manager.planning.service.ImportPhases;
+import dev.mure.manager.planning.storage.ExcludedCopies;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.VolumeClient;
 import dev.mure.manager.planning.storage.VolumeMoves;
@@ -14,12 +15,8 @@ import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.planning.storage.VolumeSurvey.Copy;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.node.ShellQuoting;
-import dev.mure.node.registry.ImageName;
-import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -42,8 +39,6 @@ import java.util.TreeSet;
  */
 public final class VolumeAdoption {
 
-    /** Bounds the query for volumes that are named after their slots. */
-    private static final int MAX_SLOTS = 1_000;
     private static final int MAX_LISTED = 5;
 
     private final ClusterState state;
@@ -75,16 +70,18 @@ public final class VolumeAdoption {
     }
 
     private <R extends Message> DecisionResult<R> addTo(DecisionResult<R> result, List<ServiceSpec> specs,
-            long nowMillis) throws RejectedException {
+            long nowMillis) {
         // Another request may have claimed a volume since the query.
         Set<String> unknown = unknownAmong(state, survey.volumes());
+        Map<String, List<Use>> uses = usesByVolume(state, specs);
+        unknown.retainAll(uses.keySet());
         Set<String> unrecorded = new TreeSet<>();
-        for (Map.Entry<String, List<Use>> volume : usesByVolume(state, specs).entrySet()) {
-            Optional<NamedObject> record = state.objectNamed(NamedObject.KindCase.VOLUME, volume.getKey());
+        for (Map.Entry<String, List<Use>> volume : uses.entrySet()) {
+            Optional<NamedObject> record = ExcludedCopies.recordWithHolders(state, volume.getKey());
             if (record.isPresent()) {
                 VolumeRecords.foundNodeId(record.get()).flatMap(state::node)
                         .ifPresent(node -> warnOfConstraints(volume.getValue(), node));
-            } else if (!unknown.contains(volume.getKey()) || !adopt(volume.getKey(), volume.getValue())) {
+            } else if (!unknown.contains(volume.getKey()) || !adopt(volume.getKey(), volume.getValue(), nowMillis)) {
                 unrecorded.add(volume.getKey());
             }
         }
@@ -102,7 +99,6 @@ public final class VolumeAdoption {
                 : ExtendedResult.of(state, result, mutations, warnings);
     }
 
-    /** A service without replicas counts, because {@code mure run} uses the volumes of its first slot. */
     private static Map<String, List<Use>> usesByVolume(ClusterState state, List<ServiceSpec> specs) {
         Map<String, List<Use>> uses = new TreeMap<>();
         for (ServiceSpec spec : specs) {
@@ -110,14 +106,8 @@ public final class VolumeAdoption {
             if (spec.getTask().getPlacement().getVolumesElsewhere() || ImportPhases.isInProgress(client.service())) {
                 continue;
             }
-            for (int slot = 1; slot <= Math.clamp(client.replicas(), 1, MAX_SLOTS); slot++) {
-                List<Mount> mounts = client.firstMountedBy(state, slot);
-                if (mounts.isEmpty()) {
-                    break;
-                }
-                for (Mount mount : mounts) {
-                    uses.computeIfAbsent(mount.getSource(), _ -> new ArrayList<>()).add(new Use(client, mount));
-                }
+            for (Mount mount : client.localMounts(state)) {
+                uses.computeIfAbsent(mount.getSource(), _ -> new ArrayList<>()).add(new Use(client, mount));
             }
         }
         return uses;
@@ -126,7 +116,7 @@ public final class VolumeAdoption {
     /** A volume's record lags behind the placement of its first task, and behind a restore. */
     private static Set<String> unknownAmong(ClusterState state, Set<String> volumes) {
         Set<String> unknown = new TreeSet<>(volumes);
-        unknown.removeIf(volume -> state.objectNamed(NamedObject.KindCase.VOLUME, volume).isPresent()
+        unknown.removeIf(volume -> ExcludedCopies.recordWithHolders(state, volume).isPresent()
                 || VolumeMoves.active(state, volume).isPresent());
         if (unknown.isEmpty()) {
             return unknown;
@@ -141,8 +131,8 @@ public final class VolumeAdoption {
         return unknown;
     }
 
-    /** Records the copy that changed last, unless no service can use it. Returns true if it was recorded. */
-    private boolean adopt(String volume, List<Use> uses) throws RejectedException {
+    /** Records the copy that changed last. Returns true if a service can use it. */
+    private boolean adopt(String volume, List<Use> uses, long nowMillis) {
         List<Copy> copies = survey.copiesOf(volume).stream().filter(Copy::hasData)
                 .sorted(Comparator.comparing(Copy::changedAt).reversed()
                         .thenComparing(copy -> !uses.stream().allMatch(use -> use.client().mayRunOn(copy.node())))
@@ -153,9 +143,6 @@ public final class VolumeAdoption {
             warnOfMissingData(volume, uses);
             return false;
         }
-        for (Copy copy : copies) {
-            checkWriters(copy, uses);
-        }
         Copy newest = copies.getFirst();
         Optional<Use> follower = uses.stream()
                 .filter(use -> use.client().followsItsData() && use.client().mayRunOn(newest.node())).findFirst();
@@ -164,6 +151,12 @@ public final class VolumeAdoption {
             records.add(Mutation.newBuilder()
                     .setPutObject(VolumeRecords.found(follower.get().mount(), newest.node().getId())).build());
             warnings.add(describeAdoption(volume, copies));
+        } else if (uses.stream().anyMatch(use -> use.client().followsItsData())) {
+            // For 'mure explain', because 'docker stack deploy' discards the warning.
+            records.add(Mutation.newBuilder()
+                    .setPutObject(
+                            ExcludedCopies.createRecord(uses.getFirst().mount(), newest.node().getId(), nowMillis))
+                    .build());
         }
         warnOfConstraints(uses, newest.node());
         return follower.isPresent();
@@ -183,32 +176,6 @@ public final class VolumeAdoption {
                     + ": to use that data instead, " + switchAdvice("the services", "its node");
         }
         return text;
-    }
-
-    private void checkWriters(Copy copy, List<Use> uses) throws RejectedException {
-        for (ForeignWriter writer : copy.content().getWritersList()) {
-            String fact = "volume " + copy.content().getVolume() + " is in use by container " + writer.getName()
-                    + " on " + copy.node().getName();
-            for (Use use : uses) {
-                if (use.client().mayRunOn(copy.node()) && isSameProgram(writer, use.client())) {
-                    String command = writer.getComposeProject().isEmpty()
-                            ? "docker stop " + writer.getName()
-                            : "docker compose -p " + ShellQuoting.quote(writer.getComposeProject()) + " down";
-                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fact + ", and service "
-                            + use.client().name() + " would run a second time on the same data: run '" + command
-                            + "' on " + copy.node().getName() + " first");
-                }
-            }
-            warnings.add(fact + ", which can write to it: stop that container unless it is meant to share the data");
-        }
-    }
-
-    private static boolean isSameProgram(ForeignWriter writer, VolumeClient client) {
-        String prefix = StackLabel.stackOf(client.service().getLabelsList()).map(stack -> stack + '_').orElse("");
-        return client.name().equals(prefix + writer.getComposeService())
-                || client.name().equals(writer.getComposeProject() + '_' + writer.getComposeService())
-                || ImageName.parse(writer.getImage())
-                        .hasSameRepository(ImageName.parse(client.task().getContainer().getImage()));
     }
 
     private void warnOfConstraints(List<Use> uses, Node holder) {

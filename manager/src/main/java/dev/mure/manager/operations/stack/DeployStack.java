@@ -104,6 +104,9 @@ public final class DeployStack implements Decision<DeployStackResponse> {
         acknowledgeRollbacks(transaction, spec);
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
+        if (current.hasPathSurvey()) {
+            next.setPathSurvey(current.getPathSurvey()); // Only a deployment that starts tasks has a new one.
+        }
         StackStates.lastCompleted(current).ifPresent(next::setPrevious);
         boolean hasChanges = replaces || rollout.getReplacedFileIdsCount() > 0
                 || rollout.getReplacedBackupPoliciesCount() > 0

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.storage.ExcludedCopies;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.SplitVolumes;
@@ -14,6 +15,7 @@ import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.placement.Constraints;
+import dev.mure.v1.ExcludedCopy;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -22,6 +24,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -43,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataCauses {
 
     private static final int MAX_COPIES = 4;
+    private static final long NOTE_MILLIS = Duration.ofDays(7).toMillis();
 
     private final ClusterState state;
     private final VolumeSurvey survey;
@@ -168,6 +172,36 @@ public final class DataCauses {
         return splits.getOrDefault(service.getId(), List.of());
     }
 
+    /** Notes for a week that the service has started without data that its constraints excluded. */
+    Optional<Cause> excludedCopy(Service service, long nowMillis) {
+        for (Task task : state.tasksOfService(service.getId())) {
+            for (String volume : LocalVolumes.of(state, task)) {
+                ExcludedCopy copy =
+                        ExcludedCopies.recordWithHolders(state, volume).orElseGet(NamedObject::getDefaultInstance)
+                                .getVolume().getExcludedCopy();
+                Node node = state.node(copy.getNodeId()).orElse(null);
+                // Once the service is constrained to that node, its waiting task offers the choice.
+                if (node != null && nowMillis - copy.getClockMillis() < NOTE_MILLIS && TaskStates.isLive(task)
+                        && !service.hasGlobal() && VolumeRecords.holder(state, volume, node.getId()).isEmpty()
+                        && state.node(task.getNodeId()).filter(Constraints.of(placement(service))::isMetBy)
+                                .isPresent()) {
+                    return Optional.of(new Cause(ProblemKind.VOLUME_DATA_EXCLUDED, Urgency.URGENCY_NOTE,
+                            "volume " + volume + " started without its data on " + node.getName()
+                                    + ", which the constraints excluded",
+                            () -> new Advice("to use that data, constrain the service to " + node.getName()
+                                    + Advice.inComposeFile(service, "deploy.placement.constraints")
+                                    + ", and choose the copy with 'mure explain'; otherwise this note expires after a week",
+                                    pinCommand(service, node))));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private String pinCommand(Service service, Node node) {
+        return "mure service update -d " + new ConstraintFlags(state, service).pinTo(node) + service.getName();
+    }
+
     private Cause split(String volume, Map<String, List<Service>> usersByNode) {
         return new Cause(ProblemKind.VOLUME_SPLIT, Urgency.URGENCY_NOTE,
                 "volume " + volume + " is not shared: its services use separate copies on " + usersByNode.size()
@@ -226,9 +260,7 @@ public final class DataCauses {
             List<String> allowed = ClusterCapacity.candidates(state).stream()
                     .filter(Constraints.of(placement(service))::isMetBy).map(Node::getId).toList();
             if (!allowed.equals(List.of(nodeId))) {
-                Node node = state.node(nodeId).orElseThrow();
-                commands.add("mure service update -d " + new ConstraintFlags(state, service).pinTo(node)
-                        + service.getName());
+                commands.add(pinCommand(service, state.node(nodeId).orElseThrow()));
             }
         }
         commands.add("mure volume release " + String.join(" ", volumes));

@@ -44,8 +44,7 @@ public final class LocalVolumes {
                 ? List.of()
                 : namedMounts(spec).filter(LocalVolumes::isLocal)
                         .map(Mount::getSource)
-                        .filter(name -> !(TaskTemplate.isTemplated(name)
-                                && PER_NODE_OR_TASK_TEMPLATE.matcher(name).find()))
+                        .filter(name -> !isPerNodeOrTask(name))
                         .distinct()
                         .sorted()
                         .toList();
@@ -73,6 +72,10 @@ public final class LocalVolumes {
                         .stream().noneMatch(option -> option.getKey().equals("device")))
                 .map(Mount::getSource).filter(name -> local.contains(name) && !isPerSlot(name))
                 .distinct().toList();
+    }
+
+    static boolean isPerNodeOrTask(String name) {
+        return TaskTemplate.isTemplated(name) && PER_NODE_OR_TASK_TEMPLATE.matcher(name).find();
     }
 
     /** True if the name is a template that gives each slot its own volume. */
@@ -104,7 +107,7 @@ public final class LocalVolumes {
                 .filter(mount -> mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty());
     }
 
-    static boolean isLocal(Mount mount) {
+    public static boolean isLocal(Mount mount) {
         VolumeDriver driver = mount.getVolumeOptions().getDriverConfig();
         return (driver.getName().isEmpty() || driver.getName().equals(LOCAL_DRIVER))
                 && !VolumeNames.requiresPlugin(mount.getSource())

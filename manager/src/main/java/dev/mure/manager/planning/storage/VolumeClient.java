@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.features.VolumeNames;
+import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * A service that mounts local volumes: as it is, or as a request or a waiting step of a deployment will make it.
@@ -28,6 +30,8 @@ import java.util.TreeMap;
  * @param service has only the fields that placement needs if it is not the stored one
  */
 public record VolumeClient(Service service, Revision revision) {
+
+    private static final int MAX_QUERIED_SLOTS = 1_000;
 
     /** Returns the service as the spec will make it. The spec need not be valid. */
     public static VolumeClient of(ClusterState state, ServiceSpec spec) {
@@ -87,6 +91,35 @@ public record VolumeClient(Service service, Revision revision) {
 
     public int replicas() {
         return service.getReplicated().getReplicas();
+    }
+
+    /** Bounds the queries for data that is named after its slot. {@code mure run} needs a slot even without replicas. */
+    private int queriedSlots() {
+        return Math.clamp(replicas(), 1, MAX_QUERIED_SLOTS);
+    }
+
+    /** Returns the local volumes of all slots, with their names expanded. */
+    public List<Mount> localMounts(ClusterState state) {
+        return IntStream.rangeClosed(1, queriedSlots()).mapToObj(slot -> firstMountedBy(state, slot))
+                .takeWhile(mounts -> !mounts.isEmpty()).flatMap(List::stream).toList();
+    }
+
+    /** Returns the writable volumes and bind mounts of all slots, with the sources that can be expanded before placement. */
+    public List<Mount> writableMounts(ClusterState state) {
+        List<String> paths = BindSources.writable(task());
+        List<Mount> mounts = new ArrayList<>();
+        for (Mount mount : task().getContainer().getMountsList()) {
+            String source = BindSources.normalize(mount.getSource());
+            if (RunData.isWritable(mount) && !LocalVolumes.isPerNodeOrTask(source)
+                    && (mount.getType() == Mount.Type.VOLUME || paths.contains(source))) {
+                int slots = LocalVolumes.isPerSlot(source) ? queriedSlots() : 1;
+                for (int slot = 1; slot <= slots; slot++) {
+                    Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build();
+                    mounts.add(mount.toBuilder().setSource(ExpandedSpec.expand(state, service, task, source)).build());
+                }
+            }
+        }
+        return mounts;
     }
 
     public boolean followsItsData() {

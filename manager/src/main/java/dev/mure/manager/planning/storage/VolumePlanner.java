@@ -57,6 +57,11 @@ public final class VolumePlanner implements Planner {
             NamedObject recorded = updated.getOrDefault(volume.getName(), volume);
             updated.put(volume.getName(), VolumeRecords.retainHolders(recorded, holder -> isRetained(state, holder)));
         }
+        if (!changed.services().isEmpty() || !changed.objects().isEmpty()) {
+            state.objects(NamedObject.KindCase.VOLUME).stream()
+                    .filter(volume -> volume.getVolume().getHoldersCount() == 0)
+                    .forEach(volume -> updated.putIfAbsent(volume.getName(), volume));
+        }
         Plan.Builder plan = new Plan.Builder();
         updated.forEach((name, volume) -> put(state, volume, plan));
         return plan.build();
@@ -70,7 +75,7 @@ public final class VolumePlanner implements Planner {
         }
         SlotKey origin = SlotKey.newBuilder().setServiceId(run.getServiceId()).setSlot(run.getSlot()).build();
         for (String name : LocalVolumes.of(state, task)) {
-            if (state.objectNamed(NamedObject.KindCase.VOLUME, name).isEmpty()) {
+            if (ExcludedCopies.recordWithHolders(state, name).isEmpty()) {
                 updated.put(name, VolumeRecords.with(recordOf(state, name, task, updated), task.getNodeId(), origin,
                         service -> state.service(service).isEmpty()));
             }
@@ -227,7 +232,7 @@ public final class VolumePlanner implements Planner {
 
     private static void put(ClusterState state, NamedObject volume, Plan.Builder plan) {
         Optional<NamedObject> recorded = state.object(volume.getId());
-        if (volume.getVolume().getHoldersCount() == 0) {
+        if (volume.getVolume().getHoldersCount() == 0 && !ExcludedCopies.awaitsFirstUse(state, volume)) {
             recorded.ifPresent(object -> plan.removeObject(object.getId()));
         } else if (!recorded.equals(Optional.of(volume))) {
             plan.put(volume);

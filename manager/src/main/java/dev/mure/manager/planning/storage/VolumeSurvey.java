@@ -15,7 +15,7 @@ import java.util.Set;
 /**
  * The responses of the nodes to a query for volumes. It is not replicated, and serves one request.
  *
- * @param volumes the names that were queried
+ * @param volumes the names that were queried, and the host paths that were queried for their writers
  * @param silentNodeIds the nodes that may have volumes, but could not be queried
  */
 public record VolumeSurvey(Set<String> volumes, List<Copy> copies, Set<String> silentNodeIds) {
@@ -45,6 +45,11 @@ public record VolumeSurvey(Set<String> volumes, List<Copy> copies, Set<String> s
                     + changedAt().truncatedTo(ChronoUnit.SECONDS);
             return measured.getPartial() ? "at least " + text + " or later" : text;
         }
+    }
+
+    /** True if the node is queried. Other runtimes have neither volumes nor containers. */
+    public static boolean includes(Node node) {
+        return node.getDescription().getRuntime().equals("docker") && !node.getLeaving();
     }
 
     public List<Copy> copiesOf(String volume) {

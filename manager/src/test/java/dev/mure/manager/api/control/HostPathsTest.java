@@ -19,6 +19,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
+import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathList;
 import dev.mure.v1.PlanNodeUpdateRequest;
@@ -154,5 +155,39 @@ class HostPathsTest extends SampleServicesFixture {
         assertRejected(() -> control.checkHostPaths(CheckHostPathsRequest.newBuilder()
                 .addChecks(HostPathCheck.newBuilder().setPath("/a").addConstraints("nonsense")).build()),
                 Status.Code.INVALID_ARGUMENT, "constraint");
+    }
+
+    @Test
+    void aRequestThatStartsNoTaskQueriesNoNodeAndKeepsTheSurvey() {
+        addAgentsWithCopies();
+        ServiceSpec.Builder spec = mounting("shop_db", "/db").toBuilder();
+        spec.getReplicatedBuilder().setReplicas(3);
+        DeployStackRequest.Builder deployment = DeployStackRequest.newBuilder();
+        deployment.getStackBuilder().setName("shop").addServicesBuilder().setSpec(spec);
+        control.deployStack(deployment.build());
+        Queue<String> queried = new ConcurrentLinkedQueue<>();
+        manager.agents = (nodeId, query, _) -> {
+            if (query.hasFindMissingPaths()) {
+                queried.add(nodeId);
+            }
+            return AgentResponse.newBuilder().setMissingPaths(PathList.getDefaultInstance()).addHungPaths("/db")
+                    .build();
+        };
+
+        control.deployStack(deployment.build());
+        scale("shop_db", 3);
+        scale("shop_db", 1);
+        assertThat(queried).isEmpty();
+        assertThat(nodesWithData("shop_db", spec.build())).containsExactly("fresh");
+
+        scale("shop_db", 2);
+        assertThat(queried).hasSize(3);
+        assertThat(nodesWithData("shop_db", spec.build())).as("a hung path keeps its copy").containsExactly("fresh");
+    }
+
+    private void scale(String service, int replicas) {
+        PatchServiceRequest.Builder patch = PatchServiceRequest.newBuilder().setService(service);
+        patch.getSpecBuilder().getReplicatedBuilder().setReplicas(replicas);
+        control.patchService(patch.build());
     }
 }

@@ -9,6 +9,7 @@ import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeDescription;
@@ -106,5 +107,15 @@ class VolumeQueryTest extends SampleServicesFixture {
         assertThat(recorded()).isEmpty();
         assertThat(control.deployStack(deployment).getWarningsList()).contains(FOUND);
         assertThat(recorded()).hasSize(1);
+    }
+
+    @Test
+    void anAgentThatIgnoresPathsCausesAWarning() {
+        ServiceSpec.Builder spec = database("/srv/db/").toBuilder();
+        spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setType(Mount.Type.BIND);
+
+        assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(spec).build()).getWarningsList())
+                .anyMatch(line -> line
+                        .startsWith("cannot check whether a container on holder writes to bind source /srv/db,"));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.service.ForeignWriters;
 import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.planning.explain.DataCauses;
@@ -13,9 +14,11 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.storage.BackupPreconditions;
 import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.PathCopies;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
@@ -24,13 +27,16 @@ import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,11 +94,12 @@ class ExistingVolumesTest {
     private List<String> deploy() throws RejectedException {
         StackSpec stack = shop.stackSpec();
         List<ServiceSpec> specs = stack.getServicesList().stream().map(StackService::getSpec).toList();
-        DeployStackResponse response = shop.decide(VolumeAdoption.extend(
-                new SurveyedPaths(specs, paths).inStack("shop",
-                        new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId,
-                                "")),
-                specs, new VolumeSurvey(VolumeAdoption.unknownVolumes(shop.state(), specs), copies, silent)));
+        VolumeSurvey survey = new VolumeSurvey(VolumeAdoption.unknownVolumes(shop.state(), specs), copies, silent);
+        DeployStack deployment =
+                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId, "");
+        DeployStackResponse response = shop.decide(new ForeignWriters(shop.state(), specs).extend(
+                VolumeAdoption.extend(new SurveyedPaths(specs, paths).inStack("shop", deployment), specs, survey),
+                survey, new PathCopies(paths)));
         shop.advance(25);
         return response.getWarningsList();
     }
@@ -253,13 +260,123 @@ class ExistingVolumesTest {
     }
 
     @Test
-    void anotherWriterGetsAWarningAndARecordedVolumeNone() throws RejectedException {
+    void aWriterMattersAtEachFirstStartAndOnlyThen() throws RejectedException {
         has("n2", copy("data", 2).addWriters(ForeignWriter.newBuilder().setName("c1").setImage("backup:1")));
         shop.service("db", "db:1", mounting("data"));
         assertThat(deploy()).anyMatch(line -> line.contains("in use by container c1 on n2"));
 
-        shop.service("backup", "backup:1", mounting("data"));
+        shop.service("db", "db:2", mounting("data"));
         assertThat(deploy()).isEmpty();
+
+        shop.service("backup", "backup:1", mounting("data"));
+        assertThatThrownBy(this::deploy).hasMessageContaining("shop_backup would run a second time");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"data", "/srv"})
+    void aServiceThatHasStoppedIsCheckedAgain(String source) throws RejectedException {
+        shop.service("db", "db:1", mounting("data", binding(false)));
+        deploy();
+        has("n1", copy(source, 2).addWriters(ForeignWriter.newBuilder().setName("c1").setImage("db:1")));
+        shop.service("db", "db:2", mounting("data", binding(false)));
+        assertThat(deploy()).isEmpty();
+
+        shop.updateManually("db", StackScenario.replicas(0)).advance(5);
+        assertThatThrownBy(this::deploy).hasMessageContaining(source + " is in use by container c1 on n1");
+        shop.remove();
+        shop.advance(5);
+        assertThatThrownBy(this::deploy).hasMessageContaining(source + " is in use by container c1 on n1");
+
+        copies.clear();
+        silent = Set.of("n2");
+        assertThat(deploy()).anyMatch(line -> line
+                .startsWith("cannot check whether a container on n2 writes to bind source /srv, volume data,"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "db:0, db, '', refusal",
+        "db:0, '', '', refusal",
+        "db:0, db, auto, refusal",
+        "db:0, db, global, refusal",
+        "db:0, db, excluded shared, refusal",
+        "db:0, dump, '', warning",
+        "other:1, db, '', warning",
+        "db:0, db, start-first, warning",
+        "db:0, db, file, warning",
+        "db:0, db, socket, nothing",
+        "db:0, db, excluded, nothing",
+        "db:0, db, read-only, nothing"})
+    void aWriterOfADirectory(String image, String composeService, String traits, String outcome)
+            throws RejectedException {
+        has("n2", VolumeCopy.newBuilder().setVolume("/srv").addWriters(
+                ForeignWriter.newBuilder().setName("c1").setImage(image).setComposeService(composeService)));
+        paths.add(PathCopy.newBuilder().setPath("/srv").setNodeId("n2").setShared(traits.contains("shared"))
+                .setKind(traits.equals("socket") ? PathCopy.Kind.SPECIAL : PathCopy.Kind.CONTENT)
+                .setFile(traits.equals("file")).build());
+        shop.service("db", "db:1", mounting("data", binding(traits.equals("read-only")).andThen(spec -> {
+            switch (traits) {
+                case "auto" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.AUTO);
+                case "start-first" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
+                case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
+                default -> on(traits.contains("excluded") ? "n1" : "n2").accept(spec);
+            }
+        })));
+
+        String fact = "bind source /srv is in use by container c1 on n2";
+        if (outcome.equals("refusal")) {
+            assertThatThrownBy(this::deploy).hasMessageContaining(fact);
+        } else {
+            assertThat(deploy()).filteredOn(line -> line.contains(fact)).hasSize(outcome.equals("warning") ? 1 : 0);
+        }
+    }
+
+    @Test
+    void aTaskOnASharedEngineIsNoForeignWriter() throws RejectedException {
+        shop.service("app", "app:1", mounting("data"));
+        deploy();
+        has("n2", copy("data", 2).addWriters(ForeignWriter.newBuilder().setImage("app:1")
+                .setName(TaskName.of(shop.state(), shop.state().tasks().iterator().next()))));
+
+        shop.service("cron", "app:1", mounting("data"));
+        assertThat(deploy()).isEmpty();
+    }
+
+    @Test
+    void anExcludedCopyIsExplainedUntilItIsUsed() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("first", "app:1").service("db", "db:1", mounting("data", on("n1")), "first");
+        deploy();
+        shop.remove();
+        shop.advance(5);
+        deploy();
+
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("volume-data-excluded");
+        assertThat(explain().getFirst().getCommand()).endsWith("--constraint-add node.hostname==n2 shop_db");
+        assertThat(BackupPreconditions.ofData(shop.state(), "data")).isEmpty();
+        assertThat(new Explanations(shop.state(), shop.cluster.now() + Duration.ofDays(7).toMillis(),
+                ManagerObservations.HEALTHY).all()).isEmpty();
+
+        constrain("db", "n2");
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("data-elsewhere");
+        shop.decide(new ReleaseVolume("data"));
+        shop.advance(15);
+        assertThat(placement()).startsWith("db.1=n2");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void anExcludedCopyIsForgottenOrAdoptedIfNoTaskHasStarted() throws RejectedException {
+        has("n2", copy("data", 2));
+        shop.service("db", "db:1", mounting("data", on("none")));
+        deploy();
+        shop.remove();
+        assertThat(shop.advance(5).state().objects(NamedObject.KindCase.VOLUME)).isEmpty();
+
+        deploy();
+        shop.service("db", "db:1", mounting("data"));
+        assertThat(deploy()).contains(ADOPTED);
+        assertThat(placement()).isEqualTo("db.1=n2");
     }
 
     @Test

@@ -1,0 +1,173 @@
+package dev.mure.manager.operations.service;
+
+import com.google.protobuf.Message;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.RunData;
+import dev.mure.manager.planning.storage.VolumeClient;
+import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.VolumeSurvey.Copy;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ShellQuoting;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ForeignWriter;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Node;
+import dev.mure.v1.PathCopy;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
+import dev.mure.v1.UpdateConfig;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Checks that no container outside the cluster writes to the volumes and bind sources on which services are about to
+ * start. A second instance of the same program is refused. Any other writer, and a silent node, cause a warning.
+ */
+public final class ForeignWriters {
+
+    private final List<FirstStart> starts = new ArrayList<>();
+    /** {@link VolumeAdoption} names the silent nodes for these. */
+    private final Set<String> unknownVolumes;
+
+    /** A service and one of its writable mounts, whose source is expanded. */
+    private record FirstStart(VolumeClient client, Mount mount, boolean startFirst) {
+        boolean isPath() {
+            return mount.getType() == Mount.Type.BIND;
+        }
+
+        String describe() {
+            return (isPath() ? "bind source " : "volume ") + mount.getSource();
+        }
+    }
+
+    /** Finds the first starts among the specs of the services for which a request may start tasks. */
+    public ForeignWriters(ClusterState state, List<ServiceSpec> specs) {
+        unknownVolumes = VolumeAdoption.unknownVolumes(state, specs);
+        for (ServiceSpec spec : specs) {
+            VolumeClient client = VolumeClient.of(state, spec);
+            // A new service without replicas counts, because 'mure run' uses its data.
+            if (client.replicas() == 0 && !client.service().hasGlobal()
+                    && state.serviceByName(spec.getName()).isPresent()) {
+                continue;
+            }
+            Set<String> inUse = sourcesInUse(state, client);
+            for (Mount mount : client.writableMounts(state)) {
+                if (!inUse.contains(mount.getSource())) {
+                    starts.add(new FirstStart(client, mount,
+                            spec.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST));
+                }
+            }
+        }
+    }
+
+    /** Returns the sources on which the service runs already, between restarts too, on nodes where it may stay. */
+    private static Set<String> sourcesInUse(ClusterState state, VolumeClient client) {
+        Collection<Task> tasks = state.tasksOfService(client.service().getId());
+        Set<String> sources = new HashSet<>();
+        for (Task task : tasks) {
+            if ((TaskStates.isDesired(task) || client.service().hasJob())
+                    && state.node(task.getNodeId()).filter(client::mayRunOn).isPresent()) {
+                ExpandedSpec.of(state, task).getContainer().getMountsList().stream().filter(RunData::isWritable)
+                        .forEach(mount -> sources.add(BindSources.normalize(mount.getSource())));
+            }
+        }
+        return tasks.stream().anyMatch(TaskStates::hasStarted) ? sources : Set.of();
+    }
+
+    /** Returns the volumes and paths for which the nodes must be queried. */
+    public Set<String> sources() {
+        return starts.stream().map(start -> start.mount.getSource()).collect(Collectors.toSet());
+    }
+
+    /** Extends the request's decision by the check. */
+    public <R extends Message> Decision<R> extend(Decision<R> decision, VolumeSurvey survey, PathCopies paths) {
+        return (pending, nowMillis) -> {
+            DecisionResult<R> result = decision.decide(pending, nowMillis);
+            Set<String> warnings = new LinkedHashSet<>();
+            for (FirstStart start : starts) {
+                for (Copy copy : survey.copiesOf(start.mount.getSource())) {
+                    check(pending, start, copy, paths.on(copy.node().getId(), start.mount.getSource())
+                            .orElseGet(PathCopy::getDefaultInstance), warnings);
+                }
+            }
+            warnOfSilentNodes(pending, survey, warnings);
+            return warnings.isEmpty() ? result : ExtendedResult.of(pending, result, result.mutations(), warnings);
+        };
+    }
+
+    private static void check(ClusterState state, FirstStart start, Copy copy, PathCopy path, Set<String> warnings)
+            throws RejectedException {
+        String node = copy.node().getName();
+        boolean sameData = start.client.mayRunOn(copy.node()) || path.getShared()
+                || (!start.isPath() && !LocalVolumes.isLocal(start.mount));
+        for (ForeignWriter writer : copy.content().getWritersList()) {
+            // Nodes that share an engine report each other's tasks.
+            String taskId = writer.getName().substring(writer.getName().lastIndexOf('.') + 1);
+            if (!sameData || state.task(taskId).isPresent() || path.getKind() == PathCopy.Kind.SPECIAL) {
+                continue;
+            }
+            String fact = start.describe() + " is in use by container " + writer.getName() + " on " + node;
+            // A single file is usually a configuration that lacks ':ro'.
+            if (!copy.content().getOutdated() && !path.getFile() && isSecondInstance(start, writer)) {
+                String command = writer.getComposeProject().isEmpty()
+                        ? "docker stop " + writer.getName()
+                        : "docker compose -p " + ShellQuoting.quote(writer.getComposeProject()) + " down";
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fact + ", and service "
+                        + start.client.name() + " would run a second time on the same data: run '" + command + "' on "
+                        + node + " first" + (start.isPath() ? ", or add ':ro' if the service only reads it" : ""));
+            }
+            warnings.add(fact + ", which can write to it: stop that container unless it is meant to share the data");
+        }
+    }
+
+    /** Directories and network volumes are often shared on purpose, so they need more evidence than a local volume. */
+    private static boolean isSecondInstance(FirstStart start, ForeignWriter writer) {
+        VolumeClient client = start.client;
+        String prefix = StackLabel.stackOf(client.service().getLabelsList()).map(stack -> stack + '_').orElse("");
+        boolean sameService = client.name().equals(prefix + writer.getComposeService())
+                || client.name().equals(writer.getComposeProject() + '_' + writer.getComposeService());
+        boolean sameRepository = ImageName.parse(writer.getImage())
+                .hasSameRepository(ImageName.parse(client.task().getContainer().getImage()));
+        if (!start.isPath() && LocalVolumes.isLocal(start.mount)) {
+            return sameService || sameRepository;
+        }
+        return !start.startFirst && sameRepository && (sameService || writer.getComposeService().isEmpty());
+    }
+
+    private void warnOfSilentNodes(ClusterState state, VolumeSurvey survey, Set<String> warnings) {
+        Set<String> data = new TreeSet<>();
+        Set<String> nodes = new TreeSet<>();
+        for (FirstStart start : starts) {
+            Set<String> reporting = new HashSet<>();
+            survey.copiesOf(start.mount.getSource()).forEach(copy -> reporting.add(copy.node().getId()));
+            for (Node node : state.nodes()) {
+                // An older agent responds without the paths.
+                boolean silent = survey.silentNodeIds().contains(node.getId()) || (start.isPath()
+                        && VolumeSurvey.includes(node) && !reporting.contains(node.getId()));
+                if (silent && start.client.mayRunOn(node) && !unknownVolumes.contains(start.mount.getSource())) {
+                    data.add(start.describe());
+                    nodes.add(node.getName());
+                }
+            }
+        }
+        if (!nodes.isEmpty()) {
+            warnings.add("cannot check whether a container on " + VolumeAdoption.list(List.copyOf(nodes))
+                    + " writes to " + VolumeAdoption.list(List.copyOf(data))
+                    + ", because the agent is older or does not respond: check with 'docker ps' there");
+        }
+    }
+}

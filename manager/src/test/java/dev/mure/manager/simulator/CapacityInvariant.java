@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -73,6 +74,11 @@ final class CapacityInvariant {
                 occupants(state, node.getId()).map(other -> spec(state, other)).toList());
         List<Integer> usedPorts = specs.stream().flatMap(CapacityInvariant::ports).toList();
         specs.add(spec);
+        for (Task other : state.unassignedTasks()) {
+            if (!other.getId().equals(task.getId()) && comesFirst(state, node, other, task)) {
+                specs.add(spec(state, other));
+            }
+        }
         return node.getState() == NodeState.NODE_STATE_READY
                 && node.getAvailability() == Node.Availability.ACTIVE
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
@@ -82,6 +88,25 @@ final class CapacityInvariant {
                 && ports(spec).noneMatch(usedPorts::contains)
                 && specs.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()
                 && specs.stream().mapToLong(CapacityInvariant::memory).sum() <= node.getDescription().getMemoryBytes();
+    }
+
+    /** True if a pending task's reservations count against another one. Two tasks never wait for each other. */
+    private static boolean comesFirst(ClusterState state, Node node, Task first, Task second) {
+        TaskSpec spec = spec(state, first);
+        return isTiedTo(state, node, first) && cpus(spec) <= node.getDescription().getNanoCpus()
+                && memory(spec) <= node.getDescription().getMemoryBytes()
+                && (!isTiedTo(state, node, second)
+                        || first.getRestart().getNotBeforeClockMillis() > state.clockMillis());
+    }
+
+    private static boolean isTiedTo(ClusterState state, Node node, Task task) {
+        List<Node> matching = state.nodes().stream()
+                .filter(other -> other.hasDescription() && meetsConstraints(spec(state, task), other)).toList();
+        if (!matching.contains(node) || !task.getOnlyNodeId().isEmpty()) {
+            return matching.contains(node) && task.getOnlyNodeId().equals(node.getId());
+        }
+        return matching.size() == 1 || new DataLocator(state).allowedNodes(task).isOnly(node.getId())
+                || new BindLocator(state).ownNode(task).filter(node.getId()::equals).isPresent();
     }
 
     /** True if the node satisfies the spec's placement constraints. */

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;
 import dev.mure.v1.Node;
@@ -73,6 +74,14 @@ record Advice(String text, String command, Optional<Action> action, List<String>
     static Advice restart(String text, Service service) {
         return new Advice(text, "mure service update --force " + service.getName())
                 .withAction(Action.Kind.RESTART, service);
+    }
+
+    /** @param kept the resource for which a new task waits, such as {@code the port} */
+    static Advice useAutoOrder(ClusterState state, Service service, String kept) {
+        boolean rollback = state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
+        return new Advice("use the order auto or stop-first: with start-first, the old task keeps " + kept,
+                "mure service update " + (rollback ? "--rollback-order" : "--update-order") + " auto "
+                        + service.getName());
     }
 
     static Advice upgradeAgent(String node) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.PlacementFailure;
+import dev.mure.manager.planning.scheduler.CapacityHolds;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.RequiredNetwork;
@@ -20,7 +21,6 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -31,20 +31,24 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
     static final Advice AWAIT_REMOVAL =
             new Advice("wait: the old task is killed when its stop grace period has ended", "");
     private static final String NODE_LABEL_PREFIX = "node.labels.";
-    private static final String ADD_NODE_COMMAND = "mure swarm join-token worker";
+    static final String ADD_NODE_COMMAND = "mure swarm join-token worker";
     private static final Advice ADD_NODE = new Advice("add a node", ADD_NODE_COMMAND);
     private static final Advice PROVIDE_DEVICE = new Advice(
             "attach the device or install its driver or runtime on a node, or add a node that has it",
             ADD_NODE_COMMAND);
 
-    Advice adviseOnTask(ProblemKind problem, Task task, List<RejectedNode> rejectedNodes) {
+    Advice adviseOnTask(ProblemKind problem, Task task, List<RejectedNode> rejectedNodes, CapacityHolds holds,
+            DataCauses data) {
         Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
         List<RejectedNode> suitable = rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty()).toList();
+        CapacityAdvice capacity = new CapacityAdvice(state, service, task, suitable);
         return switch (problem) {
             case NODES_NOT_IN_USE ->
                     unavailableNodes.makeAvailable(suitable.stream().map(RejectedNode::node).toList()).orElse(ADD_NODE);
-            case NO_CPUS -> adviseOnShortage(service, suitable, ResourceShortage.Resource.CPUS, "--reserve-cpu");
-            case NO_MEMORY -> adviseOnShortage(service, suitable, ResourceShortage.Resource.MEMORY, "--reserve-memory");
+            case NO_CPUS -> capacity.keepReservations(holds, data)
+                    .orElseGet(() -> capacity.reserveLess(ResourceShortage.Resource.CPUS, "--reserve-cpu"));
+            case NO_MEMORY -> capacity.keepReservations(holds, data)
+                    .orElseGet(() -> capacity.reserveLess(ResourceShortage.Resource.MEMORY, "--reserve-memory"));
             case CONSTRAINT_NOT_MET ->
                     adviseOnConstraint(service, spec(task),
                             preferAvailable(rejectedNodes.stream().map(RejectedNode::node).toList()));
@@ -56,12 +60,7 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
             case NO_ADDRESS -> new Advice("create a larger network and move the service there",
                     "mure network create --subnet RANGE NAME");
             case NO_GENERIC_RESOURCE ->
-                    new Advice("wait until it is free, declare it on a node that has it, or remove the reservation",
-                            "mure service update " + spec(task).getResources().getReservations()
-                                    .getGenericResourcesList().stream()
-                                    .map(resource -> "--generic-resource-rm "
-                                            + GenericResourceKind.of(resource) + ' ')
-                                    .collect(Collectors.joining()) + service.getName());
+                    capacity.keepReservations(holds, data).orElseGet(() -> adviseOnGenericResource(service, task));
             case MAX_REPLICAS_REACHED -> new Advice("add a node, or allow more replicas per node",
                     "mure service update --replicas-max-per-node "
                             + (spec(task).getPlacement().getMaxReplicas() + 1) + ' '
@@ -119,18 +118,13 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
                 service);
     }
 
-    /** Recommends a smaller reservation only if a node has at least half of the reserved amount free. */
-    private static Advice adviseOnShortage(Service service, List<RejectedNode> suitable,
-            ResourceShortage.Resource resource, String flag) {
-        return suitable.stream()
-                .flatMap(node -> node.shortages().stream())
-                .filter(shortage -> shortage.resource() == resource)
-                .max(Comparator.comparingLong(ResourceShortage::available))
-                .filter(shortage -> shortage.available() * 2 >= shortage.requested())
-                .map(shortage -> new Advice("reserve less, or add a node",
-                        "mure service update " + flag + ' ' + shortage.format(shortage.available()) + ' '
-                                + service.getName()))
-                .orElseGet(() -> new Advice("add a node that is large enough, or reserve less", ADD_NODE_COMMAND));
+    private Advice adviseOnGenericResource(Service service, Task task) {
+        return new Advice("wait until it is free, declare it on a node that has it, or remove the reservation",
+                "mure service update " + spec(task).getResources().getReservations()
+                        .getGenericResourcesList().stream()
+                        .map(resource -> "--generic-resource-rm "
+                                + GenericResourceKind.of(resource) + ' ')
+                        .collect(Collectors.joining()) + service.getName());
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.PlacementFailure;
+import dev.mure.manager.planning.scheduler.CapacityHolds;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
@@ -47,6 +48,7 @@ final class PlacementCauses {
     private final Map<String, Cause> cache = new HashMap<>();
     /** Created lazily, only if a task is unschedulable, because it scans all nodes. */
     private @Nullable Function<Task, List<RejectedNode>> rejections;
+    private @Nullable CapacityHolds holds;
 
     PlacementCauses(ClusterState state, long nowMillis) {
         this.state = state;
@@ -82,12 +84,19 @@ final class PlacementCauses {
         List<RejectedNode> rejected = rejections.apply(task);
         ProblemKind problem = classify(rejected);
         return new Cause(problem, Urgency.URGENCY_BROKEN, task.getStatus().getError(),
-                () -> advice.adviseOnTask(problem, task, rejected))
+                () -> advice.adviseOnTask(problem, task, rejected, holds(), data))
                 .addDetails(() -> Cause.truncate(
                         rejected.stream().sorted(Comparator.comparing(node -> node.node().getName())).toList(),
-                        this::describeRejection))
+                        node -> describeRejection(task, node)))
                 .setOrigins(() -> UnavailableNodes.origins(
                         rejected.stream().filter(node -> node.permanentFailure().isEmpty()).map(RejectedNode::node)));
+    }
+
+    private CapacityHolds holds() {
+        if (holds == null) {
+            holds = CapacityHolds.of(state);
+        }
+        return holds;
     }
 
     /** A task is waiting for the node that holds its data; {@code holder} is empty if that node was removed. */
@@ -175,11 +184,14 @@ final class PlacementCauses {
     }
 
     /** Returns, for example, {@code n1: needs 64GiB of memory, 7.5GiB left}. */
-    private String describeRejection(RejectedNode rejected) {
+    private String describeRejection(Task task, RejectedNode rejected) {
         Node node = rejected.node();
         String reason = switch (rejected.failure()) {
             case RESOURCES ->
-                    rejected.shortages().stream().map(ResourceShortage::describe).collect(Collectors.joining("; "));
+                    rejected.shortages().stream().map(ResourceShortage::describe).collect(Collectors.joining("; "))
+                            + holds().findHolder(node.getId(), task)
+                                    .map(holder -> ", counting " + SlotName.of(state, holder) + ", which waits for it")
+                                    .orElse("");
             case NOT_AVAILABLE ->
                     NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);

@@ -57,10 +57,7 @@ final class PortAdvice {
         List<RejectedNode> taken =
                 suitable.stream().filter(node -> node.failure() == PlacementFailure.HOST_PORT).toList();
         if (isHeldByOldTask(task, taken)) {
-            boolean rollback = state.rollout(service.getId()).filter(RolloutStates::isRollback).isPresent();
-            return new Advice("use the order auto or stop-first: with start-first, the old task keeps the port",
-                    "mure service update " + (rollback ? "--rollback-order" : "--update-order") + " auto "
-                            + service.getName());
+            return Advice.useAutoOrder(state, service, "the port");
         }
         boolean heldByOwnTasks = taken.stream()
                 .flatMap(rejected -> state.tasksOnNode(rejected.node().getId()).stream())

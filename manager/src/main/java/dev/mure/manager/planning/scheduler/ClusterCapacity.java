@@ -11,6 +11,8 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -61,7 +63,7 @@ public final class ClusterCapacity {
         return demand.equals(ResourceDemand.NONE) || state.node(placed.getNodeId()).map(node -> {
             NodeCapacity capacity = capacityWithOverlap(state, node, placed);
             capacity.exclude(demand);
-            return capacity.fits(demand);
+            return capacity.fits(demand, ResourceDemand.NONE);
         }).orElse(true);
     }
 
@@ -86,8 +88,46 @@ public final class ClusterCapacity {
         return Optional.empty();
     }
 
+    /**
+     * Picks enough of a node's movable tasks to make room for a pending one, the largest first, not counting those that
+     * are stopping anyway. Returns an empty optional if the other nodes cannot accept that many.
+     */
+    public static Optional<List<Task>> tasksToMove(ClusterState state, Node node, Task pending, List<Task> movable) {
+        List<NodeCapacity> others = candidates(state).stream().filter(other -> !other.getId().equals(node.getId()))
+                .map(other -> NodeCapacity.of(state, other)).toList();
+        TaskRequirements required = TaskRequirements.of(state, pending);
+        ResourceDemand takenOver =
+                SlotOverlap.takenOverBy(state, pending).getOrDefault(node.getId(), ResourceDemand.NONE);
+        NodeCapacity capacity =
+                NodeCapacity.of(state, node)
+                        .without(movable.stream().filter(task -> !TaskStates.isLive(task)).toList());
+        List<Task> largestFirst = movable.stream().filter(TaskStates::isLive)
+                .sorted(Comparator.comparing(state::demandOf, Comparator.comparingLong(ResourceDemand::memoryBytes)
+                        .thenComparingLong(ResourceDemand::nanoCpus).reversed()))
+                .toList();
+
+        List<Task> leaving = new ArrayList<>();
+        for (Task task : largestFirst) {
+            NodeCapacity freed = capacity.copy();
+            freed.exclude(state.demandOf(task));
+            if (freed.shortages(required, takenOver).equals(capacity.shortages(required, takenOver))) {
+                continue; // It reserves nothing that is still short.
+            }
+            TaskRequirements moved = TaskRequirements.of(state, task);
+            Optional<NodeCapacity> target =
+                    others.stream().filter(other -> other.findFailure(moved, ResourceDemand.NONE).isEmpty())
+                            .findFirst();
+            if (target.isPresent()) {
+                List<NetworkAddress> _ = target.get().reserve(moved, ResourceDemand.NONE);
+                leaving.add(task);
+                capacity = freed;
+            }
+        }
+        return capacity.shortages(required, takenOver).isEmpty() ? Optional.of(leaving) : Optional.empty();
+    }
+
     private static NodeCapacity capacityWithOverlap(ClusterState state, Node node, Task task) {
-        SharedSlot slot = new SharedSlot(task.getServiceId(), task.getSlot());
+        SharedSlot slot = NodeCapacity.slotOf(task);
         return NodeCapacity.of(state, node, shared -> shared.equals(slot)
                 || SlotOverlap.mayOverlap(state, shared.serviceId(), shared.slot()));
     }

@@ -19,6 +19,7 @@ import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,8 @@ import java.util.stream.Stream;
  */
 public final class NodeCapacity {
 
+    private record Hold(Task task, ResourceDemand amount) {}
+
     private final ClusterState state;
     private final Node node;
     private final NodeLoad load;
@@ -43,6 +46,11 @@ public final class NodeCapacity {
     /** Corrections to the free amounts that the node's load implies; negative where tasks were just placed. */
     private final Map<CountedResource, Long> countAdjustments = new HashMap<>();
     private final Set<String> reservedNames = new HashSet<>();
+    /** The pending tasks that {@linkplain CapacityHolds hold} capacity, by id. The free amounts exclude it. */
+    private final Map<String, Hold> holds = new LinkedHashMap<>();
+    private final List<Task> awaiting = new ArrayList<>();
+    /** The sum of the resources that tasks await. The free amounts include it. */
+    private ResourceDemand awaited = ResourceDemand.NONE;
     private long nanoCpus;
     private long memoryBytes;
 
@@ -76,7 +84,64 @@ public final class NodeCapacity {
         copy.uncountedHolders.putAll(uncountedHolders);
         copy.reservedPorts.addAll(reservedPorts);
         copy.countAdjustments.putAll(countAdjustments);
+        copy.holds.putAll(holds);
+        copy.awaiting.addAll(awaiting);
+        copy.awaited = awaited;
         return copy;
+    }
+
+    /** Returns the capacity that the node would have without some of its tasks. */
+    NodeCapacity without(List<Task> tasks) {
+        Set<SharedSlot> slots = tasks.stream().map(NodeCapacity::slotOf).collect(Collectors.toSet());
+        NodeCapacity vacated = of(state, node,
+                slot -> slots.contains(slot) || SlotOverlap.mayOverlap(state, slot.serviceId(), slot.slot()));
+        tasks.forEach(task -> vacated.exclude(state.demandOf(task)));
+        holds.values().forEach(hold -> vacated.include(hold.amount()));
+        return vacated;
+    }
+
+    static SharedSlot slotOf(Task task) {
+        return new SharedSlot(task.getServiceId(), task.getSlot());
+    }
+
+    /** Counts a pending task as if it were placed here. Returns false, and changes nothing, if it does not fit. */
+    boolean tryHold(Task task, ResourceDemand takenOver) {
+        ResourceDemand demand = state.demandOf(task);
+        if (!fits(demand, takenOver)) {
+            return false;
+        }
+        ResourceDemand amount = demand.max(takenOver).minus(takenOver);
+        holds.put(task.getId(), new Hold(task, amount));
+        include(amount);
+        return true;
+    }
+
+    boolean holds(Task task) {
+        return holds.containsKey(task.getId());
+    }
+
+    /** Counts the reservations of a pending task that does not fit yet against the slots that are new to the node. */
+    void await(Task task, ResourceDemand takenOver) {
+        awaiting.add(task);
+        awaited = awaited.plus(state.demandOf(task).max(takenOver).minus(takenOver));
+    }
+
+    boolean isAwaited() {
+        return !awaiting.isEmpty();
+    }
+
+    /** True if a task with this demand would use resources that another task awaits. */
+    boolean isAwaited(ResourceDemand demand) {
+        return isAwaited() && !hasResources(demand, ResourceDemand.NONE, awaited);
+    }
+
+    Optional<Task> findHolder(String homeNodeId) {
+        return Stream.concat(holds.values().stream().map(Hold::task),
+                awaiting.stream().filter(_ -> !homeNodeId.equals(node.getId()))).findFirst();
+    }
+
+    private ResourceDemand withheldFrom(TaskRequirements requirements) {
+        return requirements.homeNodeId().equals(node.getId()) ? ResourceDemand.NONE : awaited;
     }
 
     private void countPeakOnly(SharedSlot slot) {
@@ -85,11 +150,23 @@ public final class NodeCapacity {
                 .filter(task -> TaskStates.occupiesNode(task) && task.getNodeId().equals(node.getId()))
                 .toList();
         tasksOnNode.forEach(task -> exclude(state.demandOf(task)));
-        ResourceDemand peak = SlotOverlap.peakDemand(state, tasksOnNode);
-        nanoCpus -= peak.nanoCpus();
-        memoryBytes -= peak.memoryBytes();
-        peak.ports().forEach(port -> uncountedHolders.merge(port, -1, Integer::sum));
-        adjustCounts(peak, -1);
+        include(SlotOverlap.peakDemand(state, tasksOnNode));
+    }
+
+    private void include(ResourceDemand demand) {
+        nanoCpus -= demand.nanoCpus();
+        memoryBytes -= demand.memoryBytes();
+        demand.ports().forEach(port -> uncountedHolders.merge(port, -1, Integer::sum));
+        adjustCounts(demand, -1);
+    }
+
+    /** Returns the reserved CPU, in billionths of a CPU. */
+    public long reservedNanoCpus() {
+        return node.getDescription().getNanoCpus() - nanoCpus;
+    }
+
+    public long reservedMemoryBytes() {
+        return node.getDescription().getMemoryBytes() - memoryBytes;
     }
 
     public Node node() {
@@ -110,17 +187,17 @@ public final class NodeCapacity {
         if (!acceptsTasks()) {
             return Optional.of(PlacementFailure.NOT_AVAILABLE);
         }
-        if (!hasResources(requirements, takenOver)) {
+        if (!hasResources(requirements.demand(), takenOver, withheldFrom(requirements))) {
             return Optional.of(PlacementFailure.RESOURCES);
         }
         Optional<PlacementFailure> permanent = findPermanentFailure(requirements);
         if (permanent.isPresent()) {
             return permanent;
         }
-        if (!hasPorts(requirements, takenOver)) {
+        if (!hasPorts(requirements.demand(), takenOver)) {
             return Optional.of(PlacementFailure.HOST_PORT);
         }
-        if (!hasCountedResources(requirements.demand(), takenOver, true)) {
+        if (!hasCountedResources(requirements.demand(), takenOver, ResourceDemand.NONE, true)) {
             return Optional.of(PlacementFailure.MAX_REPLICAS);
         }
         return hasAddresses(requirements) ? Optional.empty() : Optional.of(PlacementFailure.ADDRESS);
@@ -169,14 +246,17 @@ public final class NodeCapacity {
 
     /** True if the task fits. Covers the checks of {@link #findFailure} that {@link #isSuitable} omits. */
     public boolean hasCapacity(TaskRequirements requirements, ResourceDemand takenOver) {
-        return hasResources(requirements, takenOver) && hasPorts(requirements, takenOver)
-                && hasCountedResources(requirements.demand(), takenOver, true)
-                && hasAddresses(requirements);
+        return hasResources(requirements.demand(), takenOver, withheldFrom(requirements))
+                && allowsAnother(requirements.demand(), takenOver) && hasAddresses(requirements);
     }
 
     private boolean hasAddresses(TaskRequirements requirements) {
-        for (RequiredNetwork network : requirements.networks()) {
-            if (!allocatorFor(network).hasFreeAddress(requirements.predecessorNodeId().equals(node.getId()))) {
+        return hasAddresses(requirements.networks(), requirements.predecessorNodeId());
+    }
+
+    boolean hasAddresses(List<RequiredNetwork> networks, String predecessorNodeId) {
+        for (RequiredNetwork network : networks) {
+            if (!allocatorFor(network).hasFreeAddress(predecessorNodeId.equals(node.getId()))) {
                 return false;
             }
         }
@@ -190,29 +270,32 @@ public final class NodeCapacity {
     /** Returns the resources of which the node has too little for the task; see {@link #findFailure}. */
     public List<ResourceShortage> shortages(TaskRequirements requirements, ResourceDemand takenOver) {
         List<ResourceShortage> shortages = new ArrayList<>();
-        if (!suffices(nanoCpus, requirements.demand().nanoCpus() - takenOver.nanoCpus())) {
-            shortages.add(
-                    new ResourceShortage(ResourceShortage.Resource.CPUS, requirements.demand().nanoCpus(), nanoCpus));
+        ResourceDemand demand = requirements.demand();
+        ResourceDemand withheld = withheldFrom(requirements);
+        long freeCpus = nanoCpus - withheld.nanoCpus();
+        if (!suffices(freeCpus, demand.nanoCpus() - takenOver.nanoCpus())) {
+            shortages.add(new ResourceShortage(ResourceShortage.Resource.CPUS, demand.nanoCpus(), freeCpus));
         }
-        if (!suffices(memoryBytes, requirements.demand().memoryBytes() - takenOver.memoryBytes())) {
-            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, requirements.demand().memoryBytes(),
-                    memoryBytes));
+        long freeMemory = memoryBytes - withheld.memoryBytes();
+        if (!suffices(freeMemory, demand.memoryBytes() - takenOver.memoryBytes())) {
+            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, demand.memoryBytes(), freeMemory));
         }
-        requirements.demand().counted().forEach((resource, required) -> {
+        demand.counted().forEach((resource, required) -> {
+            long free = available(resource, withheld);
             if (!resource.isReplicaLimit()
-                    && !suffices(available(resource), required - takenOver.counted().getOrDefault(resource, 0L))) {
-                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, resource.name(), required,
-                        available(resource)));
+                    && !suffices(free, required - takenOver.counted().getOrDefault(resource, 0L))) {
+                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, resource.name(), required, free));
             }
         });
         return shortages;
     }
 
-    private long available(CountedResource resource) {
+    private long available(CountedResource resource, ResourceDemand withheld) {
         long total = resource.isReplicaLimit()
                 ? resource.perNode()
                 : declared(resource.name()).mapToLong(NodeCapacity::amount).sum();
-        return total - load.counted(resource) + countAdjustments.getOrDefault(resource, 0L);
+        return total - load.counted(resource) + countAdjustments.getOrDefault(resource, 0L)
+                - withheld.counted().getOrDefault(resource, 0L);
     }
 
     private Stream<GenericResource> declared(String kind) {
@@ -225,11 +308,12 @@ public final class NodeCapacity {
         return resource.hasNamedResourceSpec() ? 1 : resource.getDiscreteResourceSpec().getValue();
     }
 
-    private boolean hasCountedResources(ResourceDemand demand, ResourceDemand takenOver, boolean replicaLimits) {
+    private boolean hasCountedResources(ResourceDemand demand, ResourceDemand takenOver, ResourceDemand withheld,
+            boolean replicaLimits) {
         for (Map.Entry<CountedResource, Long> required : demand.counted().entrySet()) {
             CountedResource resource = required.getKey();
             if (resource.isReplicaLimit() == replicaLimits
-                    && !suffices(available(resource),
+                    && !suffices(available(resource, withheld),
                             required.getValue() - takenOver.counted().getOrDefault(resource, 0L))) {
                 return false;
             }
@@ -246,14 +330,19 @@ public final class NodeCapacity {
                 && NodeConditions.isActive(node);
     }
 
-    private boolean hasResources(TaskRequirements requirements, ResourceDemand takenOver) {
-        return suffices(nanoCpus, requirements.demand().nanoCpus() - takenOver.nanoCpus())
-                && suffices(memoryBytes, requirements.demand().memoryBytes() - takenOver.memoryBytes())
-                && hasCountedResources(requirements.demand(), takenOver, false);
+    private boolean hasResources(ResourceDemand demand, ResourceDemand takenOver, ResourceDemand withheld) {
+        return suffices(nanoCpus - withheld.nanoCpus(), demand.nanoCpus() - takenOver.nanoCpus())
+                && suffices(memoryBytes - withheld.memoryBytes(), demand.memoryBytes() - takenOver.memoryBytes())
+                && hasCountedResources(demand, takenOver, withheld, false);
     }
 
-    private boolean hasPorts(TaskRequirements requirements, ResourceDemand takenOver) {
-        for (HostPort port : requirements.demand().ports()) {
+    /** True if neither a host port nor the limit of replicas per node rules out the demand. */
+    boolean allowsAnother(ResourceDemand demand, ResourceDemand takenOver) {
+        return hasPorts(demand, takenOver) && hasCountedResources(demand, takenOver, ResourceDemand.NONE, true);
+    }
+
+    private boolean hasPorts(ResourceDemand demand, ResourceDemand takenOver) {
+        for (HostPort port : demand.ports()) {
             if (isHeld(port, takenOver)) {
                 return false;
             }
@@ -262,11 +351,8 @@ public final class NodeCapacity {
     }
 
     /** True if the demand fits, regardless of any other reason to reject the node. */
-    boolean fits(ResourceDemand demand) {
-        return suffices(nanoCpus, demand.nanoCpus()) && suffices(memoryBytes, demand.memoryBytes())
-                && demand.ports().stream().noneMatch(port -> isHeld(port, ResourceDemand.NONE))
-                && hasCountedResources(demand, ResourceDemand.NONE, true)
-                && hasCountedResources(demand, ResourceDemand.NONE, false);
+    boolean fits(ResourceDemand demand, ResourceDemand takenOver) {
+        return hasResources(demand, takenOver, ResourceDemand.NONE) && allowsAnother(demand, takenOver);
     }
 
     /** Reserves capacity for a task, and returns the addresses allocated to it. */

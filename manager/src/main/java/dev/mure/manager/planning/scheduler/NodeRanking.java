@@ -37,6 +37,7 @@ import java.util.TreeSet;
  * <li>the node fits all services that share volumes with the task ({@link VolumeGroups});</li>
  * <li>the fewest infrastructure failures of the task's slot;</li>
  * <li>the node has the sources of the task's bind mounts;</li>
+ * <li>no task awaits the node's capacity ({@link CapacityHolds});</li>
  * <li>the spread group with the fewest tasks of the service;</li>
  * <li>the fewest tasks of the service;</li>
  * <li>the fewest tasks overall;</li>
@@ -75,6 +76,7 @@ final class NodeRanking {
     private final BindLocator binds;
     private final RemovalFence fence;
     private final VolumeGroups volumeGroups;
+    private final CapacityHolds capacityHolds;
     /**
      * The last computed class of each task that data ties to nodes, by task id. Recomputing could give another result,
      * because data that other tasks of the service have claimed is no longer unused.
@@ -95,7 +97,9 @@ final class NodeRanking {
             candidates.add(candidate);
             byNode.put(node.getId(), candidate);
         }
-        volumeGroups = new VolumeGroups(state, data, candidates.stream().map(candidate -> candidate.capacity).toList());
+        List<NodeCapacity> capacities = candidates.stream().map(candidate -> candidate.capacity).toList();
+        capacityHolds = new CapacityHolds(state, data, binds, capacities);
+        volumeGroups = new VolumeGroups(state, data, capacities);
     }
 
     /** Returns the queue in the order in which its tasks must be placed. */
@@ -140,7 +144,7 @@ final class NodeRanking {
 
     /** Returns the node on which {@link #place} would put the task, without reserving anything. */
     Optional<Node> bestNode(Task task) {
-        return findBest(task, classify(task), SlotOverlap.takenOverBy(state, task)).map(best -> best.capacity.node());
+        return findBest(task, classify(task), capacityHolds.takenOverBy(task)).map(best -> best.capacity.node());
     }
 
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
@@ -173,7 +177,8 @@ final class NodeRanking {
         }
         TaskClass taskClass =
                 new TaskClass(task.getServiceId(), task.getRevision(), onlyNodeId, nodes,
-                        TaskRequirements.predecessorNodeOf(state, task), fence.placementClaims(task));
+                        TaskRequirements.predecessorNodeOf(state, task), capacityHolds.homeNodeId(task),
+                        fence.placementClaims(task));
         if (nodes.required().isPresent()) {
             dataBoundClasses.put(task.getId(), taskClass);
         }
@@ -202,7 +207,8 @@ final class NodeRanking {
             int otherTasks = serviceTasks[candidate.position] - discount;
             Ranked next = new Ranked(candidate, rating.of(candidate.nodeId(), otherTasks),
                     avoided.contains(candidate.nodeId()), fitGroup.contains(candidate.nodeId()),
-                    failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
+                    failures.getOrDefault(candidate.nodeId(), 0), candidate.capacity.isAwaited(required.demand()),
+                    groupCounts,
                     otherTasks, candidate.liveTasks - discount, isPredecessorNode);
             // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
             if ((best.isEmpty() || next.isBetterThan(best.get()))
@@ -287,7 +293,7 @@ final class NodeRanking {
     }
 
     private Map<String, ResourceDemand> takenOver(Task task) {
-        Map<String, ResourceDemand> takenOver = SlotOverlap.takenOverBy(state, task);
+        Map<String, ResourceDemand> takenOver = capacityHolds.takenOverBy(task);
         if (!takenOver.isEmpty()) {
             takenOverByTask.put(task.getId(), takenOver);
         }
@@ -295,7 +301,8 @@ final class NodeRanking {
     }
 
     private TaskRequirements requirementsOf(TaskClass taskClass, Task task) {
-        return requirements.computeIfAbsent(taskClass.withoutData(), key -> TaskRequirements.of(state, task));
+        return requirements.computeIfAbsent(taskClass.withoutData(),
+                key -> TaskRequirements.of(state, task).withHomeNode(key.homeNodeId));
     }
 
     private int[] countByNode(String serviceId) {
@@ -335,17 +342,18 @@ final class NodeRanking {
      * a task takes over resources there.
      */
     private record TaskClass(String serviceId, long revision, String onlyNodeId, DataNodes data,
-            String predecessorNodeId,
+            String predecessorNodeId, String homeNodeId,
             List<DataClaim> claims) {
 
         TaskClass withoutData() {
             return data.equals(DataNodes.ANY) && claims.isEmpty()
                     ? this
-                    : new TaskClass(serviceId, revision, onlyNodeId, DataNodes.ANY, predecessorNodeId, List.of());
+                    : new TaskClass(serviceId, revision, onlyNodeId, DataNodes.ANY, predecessorNodeId, homeNodeId,
+                            List.of());
         }
 
         TaskClass withoutLocation() {
-            return new TaskClass(serviceId, revision, "", DataNodes.ANY, "", List.of());
+            return new TaskClass(serviceId, revision, "", DataNodes.ANY, "", "", List.of());
         }
     }
 
@@ -368,7 +376,7 @@ final class NodeRanking {
     }
 
     private record Ranked(Candidate candidate, BindLocator.Affinity affinity, boolean isAvoided,
-            boolean fitsVolumeGroup, int failures,
+            boolean fitsVolumeGroup, int failures, boolean isAwaited,
             GroupCounts groupCounts,
             int serviceTasks, int liveTasks,
             boolean isPredecessorNode) {
@@ -396,6 +404,9 @@ final class NodeRanking {
             }
             if (affinity.hint() != other.affinity.hint()) {
                 return affinity.hint() > other.affinity.hint();
+            }
+            if (isAwaited != other.isAwaited) {
+                return other.isAwaited;
             }
             int groupOrder = groupCounts.compare(candidate.position, other.candidate.position);
             if (groupOrder != 0) {

@@ -6,6 +6,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -28,7 +29,7 @@ import java.util.stream.Stream;
 public final class Scheduler implements Planner {
 
     /** Does not order primarily by id, which is random, because the same history must yield the same placement. */
-    private static final Comparator<Task> QUEUE_ORDER =
+    static final Comparator<Task> QUEUE_ORDER =
             Comparator.comparingLong((Task task) -> task.getMeta().getCreatedVersion())
                     .thenComparing(Task::getServiceId)
                     .thenComparingInt(Task::getSlot)
@@ -53,7 +54,14 @@ public final class Scheduler implements Planner {
         if (affectsCapacity(state, changed)) {
             return placeAll(state, nowMillis);
         }
-        Placement partial = place(state, affectedTasks(state, changed), nowMillis);
+        List<Task> affected = affectedTasks(state, changed);
+        if (affected.isEmpty()) {
+            return Plan.EMPTY;
+        }
+        if (affected.stream().anyMatch(task -> !state.demandOf(task).equals(ResourceDemand.NONE))) {
+            return placeAll(state, nowMillis); // Such a task may hold capacity even if it is not placed.
+        }
+        Placement partial = place(state, affected, nowMillis);
         // A placement consumes capacity that other pending tasks may need. Replan with all of them, so that earlier
         // tasks in the queue come first and the others get updated reasons.
         return partial.placed() ? placeAll(state, nowMillis) : partial.plan();
@@ -134,16 +142,14 @@ public final class Scheduler implements Planner {
     }
 
     /**
-     * Returns the pending tasks among the changed tasks, of the changed services, and of the services with a newly
-     * assigned task. That task may have taken over the unused data that the others were waiting for, which frees them
-     * to run elsewhere. No other task can be placed unless capacity has changed.
+     * Returns the pending tasks among the changed tasks, and of the changed services. No other task can be placed unless
+     * capacity has changed.
      */
     private static List<Task> affectedTasks(ClusterState state, Changes changed) {
         Map<String, Task> affected = new TreeMap<>();
         List<Task> tasks = changed.tasks().stream().map(state::task).flatMap(Optional::stream).toList();
-        Stream<String> services = Stream.concat(changed.services().stream(),
-                tasks.stream().filter(Scheduler::isNewlyAssigned).map(Task::getServiceId)).distinct();
-        Stream.concat(tasks.stream(), services.flatMap(service -> state.tasksOfService(service).stream()))
+        Stream.concat(tasks.stream(),
+                changed.services().stream().flatMap(service -> state.tasksOfService(service).stream()))
                 .filter(Scheduler::isPending)
                 .forEach(task -> affected.put(task.getId(), task));
         return List.copyOf(affected.values());
@@ -182,15 +188,20 @@ public final class Scheduler implements Planner {
         if (changed.filter(Scheduler::isPending).isPresent()) {
             return false;
         }
-        return changed.filter(TaskStates::occupiesNode).isEmpty()
+        return changed.filter(TaskStates::occupiesNode).isEmpty() || mayHaveFreedOthers(state, changed.get())
                 || state.tasksOfSlot(changed.get().getServiceId(), changed.get().getSlot())
                         .stream()
                         .anyMatch(other -> !other.getId().equals(changed.get().getId())
                                 && (TaskStates.occupiesNode(other) || isPending(other)));
     }
 
-    private static boolean isNewlyAssigned(Task task) {
-        return task.getStatus().getState() == TaskState.TASK_STATE_ASSIGNED;
+    /**
+     * A newly assigned task may have taken over the unused data that others were waiting for, which frees them to run
+     * elsewhere. It may also have ended a hold, by leaving its data or by taking the node's last address.
+     */
+    private static boolean mayHaveFreedOthers(ClusterState state, Task task) {
+        return task.getStatus().getState() == TaskState.TASK_STATE_ASSIGNED
+                && (task.getAddressesCount() > 0 || CapacityHolds.hasMounts(state, task));
     }
 
     private static boolean isPending(Task task) {

@@ -25,10 +25,12 @@ import java.util.Optional;
  * @param needsIngress true if other nodes must be able to forward connections to the task
  * @param networks the networks in which the node must have an address for the task
  * @param predecessorNodeId the node on which the replaced task still holds addresses; empty if there is none
+ * @param homeNodeId the node on which the task need not yield to those that {@linkplain CapacityHolds await} capacity:
+ *     its only node, or its predecessor's; may be empty
  */
 public record TaskRequirements(ResourceDemand demand, Constraints constraints, Platforms platforms,
         RequiredDevices devices, NewFields newFields, String onlyNodeId, boolean needsIngress,
-        List<RequiredNetwork> networks, String predecessorNodeId) {
+        List<RequiredNetwork> networks, String predecessorNodeId, String homeNodeId) {
 
     public boolean allows(Node node) {
         return onlyNodeId.isEmpty() || onlyNodeId.equals(node.getId());
@@ -44,13 +46,18 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
                 AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint))
                         .with(AgentCompatibility.requiredFields(service)),
                 onlyNodeId,
-                TaskStates.hasIngress(endpoint), RequiredNetwork.of(state, spec), predecessorNodeId);
+                TaskStates.hasIngress(endpoint), RequiredNetwork.of(state, spec), predecessorNodeId, "");
     }
 
     /** Returns the requirements for a task that already has its addresses. */
     TaskRequirements withoutNetworks() {
         return new TaskRequirements(demand, constraints, platforms, devices, newFields, onlyNodeId, needsIngress,
-                List.of(), "");
+                List.of(), "", homeNodeId);
+    }
+
+    TaskRequirements withHomeNode(String nodeId) {
+        return new TaskRequirements(demand, constraints, platforms, devices, newFields, onlyNodeId, needsIngress,
+                networks, predecessorNodeId, nodeId);
     }
 
     /** Returns the requirements of a task that has no node yet. */

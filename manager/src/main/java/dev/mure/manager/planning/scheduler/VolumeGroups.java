@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -207,12 +208,14 @@ public final class VolumeGroups {
                 .of(state, Optional.of(member.client().service()), member.client().revision(), "", "")
                 .withoutNetworks();
         List<Task> replaced = liveTasks(member);
+        List<Task> slot = state.tasksOfSlot(member.slot().getServiceId(), member.slot().getSlot());
         Predicate<String> hasPaths =
                 binds.suitableNodes(member.client().service(), member.client().task(), member.slot().getSlot());
         List<NodeCapacity> accepting = new ArrayList<>();
         for (NodeCapacity node : candidates) {
             String nodeId = node.node().getId();
-            ResourceDemand takenOver = replaced.stream().filter(task -> task.getNodeId().equals(nodeId))
+            ResourceDemand takenOver = Stream.concat(slot.stream().filter(node::holds),
+                    replaced.stream().filter(task -> task.getNodeId().equals(nodeId)))
                     .map(state::demandOf).findFirst().orElse(ResourceDemand.NONE);
             if (member.volumes().stream().allMatch(volume -> data.admitsNewUser(volume, nodeId))
                     && hasPaths.test(nodeId) && node.findFailure(required, takenOver).isEmpty()) {

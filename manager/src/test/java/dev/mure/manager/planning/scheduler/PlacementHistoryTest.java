@@ -135,9 +135,22 @@ class PlacementHistoryTest {
                 .flatMap(other -> ports(state, other))
                 .noneMatch(ports::contains);
         return node.getAvailability() == Availability.ACTIVE
-                && (!constrained || node.getLabelsList().stream().anyMatch(label -> label.getValue().equals("a")))
+                && (!constrained || isInZoneA(node))
                 && portsFree
-                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isHeldBack) <= 4 * CPU;
+                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isHeldBack) <= 4 * CPU
+                && (constrained || !isAwaited(state, node));
+    }
+
+    /** True if a task of "picky" has no other node, and lacks only CPUs there. */
+    private static boolean isAwaited(ClusterState state, Node node) {
+        return state.nodes().stream().filter(PlacementHistoryTest::isInZoneA).toList().equals(List.of(node))
+                && state.unassignedTasks().stream().anyMatch(task -> task.getServiceId().equals("picky")
+                        && occupants(state, node.getId()).filter(other -> !takesOver(task, other))
+                                .flatMap(other -> ports(state, other)).noneMatch("80"::equals));
+    }
+
+    private static boolean isInZoneA(Node node) {
+        return node.getLabelsList().stream().anyMatch(label -> label.getValue().equals("a"));
     }
 
     private static boolean takesOver(Task task, Task other) {

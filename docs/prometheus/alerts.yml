@@ -2,6 +2,25 @@
 groups:
   - name: mure
     rules:
+      # A problem outlasts a change of its cause, an election, and a minute in which a crashing task runs.
+      - record: mure:problems:recent
+        expr: >-
+          max by (cluster, subject, name, maintenance)
+          (max_over_time(mure_problems[1m]) and on (cluster, instance) max_over_time(mure_ready[1m]) == 1)
+
+      # The time that a machine may take to be patched. If you raise it, also raise the two durations of 15m below.
+      - record: mure:problems:excused
+        expr: mure:problems:recent{maintenance!=""} unless mure:problems:recent offset 10m
+
+      - alert: MureProblem
+        expr: max by (cluster, subject, name) (mure:problems:recent unless mure:problems:excused)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "'mure explain' finds a problem in {{ $labels.cluster }}: {{ $labels.name }}"
+          description: "It shows the cause and the next step."
+
       - alert: MureCannotServe
         expr: max by (cluster) (up{job="mure"}) unless max by (cluster) (mure_ready) == 1
         for: 1m
@@ -12,7 +31,7 @@ groups:
           description: "Containers keep running, but changes fail and tasks are not replaced. 'mure swarm status' shows which managers are missing."
 
       - alert: MureManagerMissing
-        expr: 0 < mure_raft_voters_answering < mure_raft_voters
+        expr: 0 < mure_raft_voters_answering < mure_raft_voters unless on (cluster) mure:problems:excused{subject="node"}
         for: 1m
         labels:
           severity: critical
@@ -30,7 +49,7 @@ groups:
 
       - alert: MureManagerNotScraped
         expr: up{job="mure"} == 0
-        for: 5m
+        for: 15m
         labels:
           severity: warning
         annotations:
@@ -46,15 +65,6 @@ groups:
           summary: "Manager {{ $labels.instance }} is falling behind in applying the Raft log"
           description: "Check its CPU and memory usage."
 
-      - alert: MureLeaderSkipsWork
-        expr: max by (cluster) (mure_skipped_planners + mure_skipped_stacks) > 0
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The leader of {{ $labels.cluster }} skips a planner or a stack because of a bug"
-          description: "'mure explain' says what does not work meanwhile."
-
       - alert: MureLeaderTaskFails
         expr: sum by (cluster, task) (rate(mure_leader_task_failures_total[3m])) > 0
         for: 10m
@@ -64,14 +74,17 @@ groups:
           summary: "The leader of {{ $labels.cluster }} keeps failing at its task {{ $labels.task }}"
           description: "Search the leader's log for 'Leader task'. If there is no such line, its commits time out: check for disk, network or CPU stalls."
 
+      # Each restarted manager accounts for two changes: one for its upgrade, one for its reboot.
       - alert: MureLeaderChangesOften
-        expr: max by (cluster) (increase(mure_raft_leader_changes_total[10m])) > 3
+        expr: >-
+          max by (cluster) (increase(mure_raft_leader_changes_total[10m]))
+          > 3 + 2 * sum by (cluster) (changes(process_start_time_seconds{job="mure"}[20m]) > bool 0)
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "The leader of {{ $labels.cluster }} changes frequently"
-          description: "Unless managers are being restarted, check for disk, network or CPU stalls, and search their logs for 'the leader loop failed'."
+          description: "Check for disk, network or CPU stalls, and search the managers' logs for 'the leader loop failed'."
 
       - alert: MureDiskSlow
         expr: mure_raft_log_sync_seconds{quantile="0.99"} > 0.1
@@ -82,17 +95,10 @@ groups:
           summary: "The disk of manager {{ $labels.instance }} is slow"
           description: "A leader loses leadership when a write takes as long as the election timeout."
 
-      - alert: MureNodeDown
-        expr: max by (cluster) (mure_nodes{state="down"} and on (cluster, instance) mure_ready == 1) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Nodes of {{ $labels.cluster }} are down"
-          description: "'mure node ls' shows which."
-
       - alert: MureServiceLacksTasks
-        expr: max by (cluster, service) ((mure_service_desired_tasks - mure_service_running_tasks) and on (cluster, instance) mure_ready == 1) > 0
+        expr: >-
+          max by (cluster, service) ((mure_service_desired_tasks - mure_service_running_tasks) and on (cluster, instance) mure_ready == 1) > 0
+          unless on (cluster, service) label_replace(mure:problems:excused{subject="service"}, "service", "$1", "name", "(.*)")
         for: 10m
         labels:
           severity: warning
@@ -101,31 +107,15 @@ groups:
           description: "'mure explain {{ $labels.service }}' shows the cause."
 
       - alert: MureServiceDown
-        expr: max by (cluster, service) ((mure_service_desired_tasks > 0 unless mure_service_running_tasks > 0) and on (cluster, instance) mure_ready == 1)
+        expr: >-
+          max by (cluster, service) ((mure_service_desired_tasks > 0 unless mure_service_running_tasks > 0) and on (cluster, instance) mure_ready == 1)
+          unless on (cluster, service) label_replace(mure:problems:excused{subject="service"}, "service", "$1", "name", "(.*)")
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "Service {{ $labels.service }} has no running task"
           description: "'mure explain {{ $labels.service }}' shows the cause."
-
-      - alert: MureTasksWithoutNode
-        expr: max by (cluster) (mure_tasks{state="pending"} and on (cluster, instance) mure_ready == 1) > 0
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Tasks of {{ $labels.cluster }} can't be scheduled"
-          description: "'mure explain' shows the cause."
-
-      - alert: MureRolloutPaused
-        expr: max by (cluster) (mure_rollouts{state=~"paused|rollback_paused"} and on (cluster, instance) mure_ready == 1) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "A rollout of {{ $labels.cluster }} is paused and needs an operator"
-          description: "'mure rollout ls' shows which."
 
       - alert: MureDomainFailing
         expr: max by (cluster, service) (mure_service_domain_failing and on (cluster, instance) mure_ready == 1) > 0
@@ -156,11 +146,22 @@ groups:
 
       - alert: MureVolumeBackupFailing
         expr: max by (cluster, volume) (mure_volume_backup_failing and on (cluster, instance) mure_ready == 1) > 0
+        for: 15m
         labels:
           severity: warning
         annotations:
           summary: "The backup of volume {{ $labels.volume }} has failed, is overdue or is damaged"
           description: "'mure explain' shows the cause, and 'mure volume backup {{ $labels.volume }}' takes one now."
+
+      # Fires when a second nightly backup is missing, or after a day without any.
+      - alert: MureClusterBackupOld
+        expr: time() - max by (cluster) (mure_cluster_backup_timestamp_seconds) > 25 * 3600
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.cluster }} has no recent backup"
+          description: "Check the nightly 'mure swarm backup'. A replaced machine takes its crontab with it."
 
       - alert: MureScheduledJobFailed
         expr: max by (cluster, service) (mure_job_last_run_failed and on (cluster, instance) mure_ready == 1) > 0

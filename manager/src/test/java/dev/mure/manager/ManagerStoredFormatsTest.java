@@ -433,6 +433,15 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsTheTimeOfTheLastBackupAndMemoryKills() throws Exception {
+        try (InputStream cluster = resource("backed-up.cluster");
+                InputStream failures = resource("memory-kills.failures")) {
+            assertThat(Cluster.parseFrom(cluster).getBackedUpAt().getSeconds()).isEqualTo(100);
+            assertThat(FailureHistory.parseFrom(failures).getOutOfMemoryCount()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void readsShutdownsAndDiskFaults() throws Exception {
         try (InputStream node = resource("disk-fault.description");
                 InputStream problem = resource("from-shutdown.problem")) {

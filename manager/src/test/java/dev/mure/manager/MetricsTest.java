@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.api.control.usage.TrafficReport;
 import dev.mure.manager.api.http.RawHttp;
+import dev.mure.manager.api.metrics.CapacityMetrics;
 import dev.mure.manager.api.metrics.Metrics;
 import dev.mure.manager.api.metrics.TrafficMetrics;
 import dev.mure.manager.api.metrics.UsageMetrics;
+import dev.mure.manager.planning.Scenario;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.NodeUsage;
 import dev.mure.v1.RequestCounts;
@@ -79,7 +81,8 @@ class MetricsTest {
 
     @Test
     void documentationMatchesTheExportedMetrics() throws IOException {
-        Map<String, String> exported = new TreeMap<>(types(scrape() + usageMetrics() + trafficMetrics()));
+        Map<String, String> exported =
+                new TreeMap<>(types(scrape() + usageMetrics() + trafficMetrics() + capacityMetrics()));
         exported.keySet().removeIf(name -> !name.startsWith("mure_"));
         Map<String, String> documented = documented();
         assertThat(documented).containsAllEntriesOf(exported);
@@ -142,6 +145,23 @@ class MetricsTest {
                 .isAfter(Instant.now().plus(Duration.ofDays(89)));
         assertThat(scrape().lines().filter(line -> line.startsWith("mure_domain_problem")))
                 .containsExactly("mure_domain_problem{domain=\"b.test\",problem=\"terms-not-agreed\"} 1.0");
+    }
+
+    @Test
+    void exportsTheProblemsThatExplainFinds() throws IOException {
+        assertThat(value("mure_problems{cause=\"no-nodes\",maintenance=\"\",name=\"web\",subject=\"service\","
+                + "urgency=\"broken\"}")).isEqualTo(2);
+    }
+
+    @Test
+    void exportsTheTimeOfTheLastRecordedBackup() throws IOException {
+        assertThat(value("mure_cluster_backup_timestamp_seconds")).isZero();
+        Instant before = Instant.now().minusSeconds(2);
+
+        assertThat(manager.call("RecordClusterBackup", "{}").status()).isEqualTo(200);
+
+        assertThat(Instant.ofEpochSecond((long) value("mure_cluster_backup_timestamp_seconds")))
+                .isBetween(before, Instant.now().plusSeconds(2));
     }
 
     @Test
@@ -234,6 +254,12 @@ class MetricsTest {
                 + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
                         .setTaskId("t1").setNodeName("w1").setUsage(usage).setCpuNanos(1_500_000_000).build()))
                         .scrape(null).text();
+    }
+
+    private static String capacityMetrics() throws IOException {
+        Metrics metrics = new Metrics();
+        CapacityMetrics.register(metrics, Scenario.nodes(1)::state);
+        return metrics.scrape(null).text();
     }
 
     private static String trafficMetrics() throws IOException {

@@ -7,6 +7,7 @@ import dev.mure.it.AcknowledgedWrites;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -67,6 +68,10 @@ class BackupIT {
             assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", file.toString()).succeeded())
                     .startsWith("Saved the state at index ");
             writes.assertNoneLost();
+        }
+        for (ManagerNode manager : cluster.managers()) {
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                    .until(() -> ScrapedMetrics.of(manager).value("mure_cluster_backup_timestamp_seconds") > 0);
         }
         assertThat(permissions(file)).isEqualTo("rw-------");
         assertThat(dir).isDirectoryNotContaining(path -> !path.equals(file));

@@ -76,6 +76,10 @@ class PrometheusIT {
                         .extracting(labels -> getString(labels, "alertname") + " " + getString(labels, "service"))
                         .containsExactlyInAnyOrder("MureServiceDown failed", "MureServiceLacksTasks failed",
                                 "MureScheduledJobFailed nightly");
+                assertThat(query("alerts", "alerts")).extracting(alert -> alert.getAsJsonObject("labels"))
+                        .filteredOn(labels -> getString(labels, "alertname").equals("MureProblem"))
+                        .extracting(labels -> getString(labels, "name"))
+                        .contains("failed", "nightly").doesNotContain("exporter", "completed");
             });
         } finally {
             prometheus.destroyForcibly().waitFor();

@@ -15,6 +15,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
+import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
@@ -22,9 +23,12 @@ import dev.mure.client.transport.RpcException;
 import dev.mure.v1.BackUpClusterRequest;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
+import dev.mure.v1.RecordClusterBackupRequest;
+import dev.mure.v1.RecordClusterBackupResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -79,7 +83,23 @@ final class SwarmBackup implements Command {
                             + " contains the cluster's private key and join tokens unencrypted: protect it like a"
                             + " key, or encrypt it with --passphrase-file\n");
         }
+        recordTime(invocation);
         return ExitCode.OK;
+    }
+
+    /** Reports the backup for the metrics. The file is complete, so a failure does not fail the command. */
+    private static void recordTime(Invocation invocation) {
+        try {
+            invocation.client().call(
+                    RecordClusterBackupRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),
+                    RecordClusterBackupResponse.getDefaultInstance());
+        } catch (CommandException e) {
+            boolean isOlderManager = e instanceof ControlApiException error && error.code() == Code.UNIMPLEMENTED;
+            if (!isOlderManager) {
+                invocation.err().append("mure: the backup is complete, but the metrics may not show its time: "
+                        + e.getMessage() + "\n");
+            }
+        }
     }
 
     private static Path target(String argument, boolean force) {
@@ -183,6 +203,8 @@ final class SwarmBackup implements Command {
         static <T> T write(Path file, FileOperation<T> operation) {
             try {
                 return operation.run();
+            } catch (NoSuchFileException e) {
+                throw new CommandException(ExitCode.FAILURE, file + " can't be written: its directory does not exist");
             } catch (IOException e) {
                 throw new CommandException(ExitCode.FAILURE, file + " can't be written: " + e);
             }

@@ -123,7 +123,21 @@ class SwarmBackupTest extends TestWithManager {
         Path file = directory.resolve("nosuch").resolve("b");
         CliRun run = mure("swarm", "backup", file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
-        assertThat(run.err()).startsWith("mure: " + file + " can't be written: ").hasLineCount(1);
+        assertThat(run.err()).isEqualTo("mure: " + file + " can't be written: its directory does not exist\n");
+        assertThat(manager.requests()).extracting(StubHttpManager.Request::method).containsExactly("BackUpCluster");
+    }
+
+    @Test
+    void recordsASavedBackupAndOnlyWarnsIfThatFails() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("state")), "{}"))
+                .respond("RecordClusterBackup", StubHttpManager.error(400, "failed_precondition", "not now"));
+        Path file = directory.resolve("b");
+
+        CliRun run = mure("swarm", "backup", file.toString());
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(run.err()).endsWith("the backup is complete, but the metrics may not show its time: not now\n");
+        assertThat(content(file, Optional.empty())).isEqualTo("state");
     }
 
     private static String content(Path file, Optional<Passphrase> passphrase) throws IOException {

@@ -83,7 +83,7 @@ final class AffectedSessions {
     private static Optional<Cluster> settings(ClusterState state) {
         return state.cluster().map(cluster -> cluster.toBuilder().clearMeta().clearLeaderSinceClockMillis()
                 .clearHistory().clearEncryption().clearAgentsAwaitedUntilClockMillis().clearRemovedNodes()
-                .clearColdStartClockMillis().clearClientCertificates().clearSettledRoutes().build());
+                .clearColdStartClockMillis().clearClientCertificates().clearSettledRoutes().clearBackedUpAt().build());
     }
 
     private static String managerAddress(ClusterState state, String nodeId) {

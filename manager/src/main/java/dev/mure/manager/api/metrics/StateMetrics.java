@@ -9,9 +9,12 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.DivergedNode;
+import dev.mure.v1.FailureHistory;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -22,6 +25,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeMove;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import java.io.IOException;
 import java.util.Arrays;
@@ -34,6 +38,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntBiFunction;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** Metrics of the cluster state as one manager has applied it, and of its disk usage. */
@@ -53,8 +58,7 @@ public final class StateMetrics {
         metrics.gauges("mure_tasks", "Tasks in the applied state, history included, by observed state.", "state",
                 callback -> collectTasks(state.get(), callback));
         metrics.gauges("mure_nodes", "Nodes in the applied state, by state.", "state",
-                callback -> countByState(state.get().nodes(), Node::getState, NodeState.values(), "NODE_STATE_",
-                        callback));
+                callback -> collectNodes(state.get(), callback));
         metrics.gauges("mure_rollouts", "Services by the state of their newest rollout.", "state",
                 callback -> countByState(state.get().rollouts(), Rollout::getState, RolloutState.values(),
                         "ROLLOUT_STATE_", callback));
@@ -69,6 +73,11 @@ public final class StateMetrics {
                 callback -> collectDesiredTasks(state.get(), callback));
         metrics.gauges("mure_service_running_tasks", "Running tasks of a service.", "service",
                 callback -> collectPerService(state.get(), ServiceViews::runningTasks, callback));
+        metrics.counters("mure_service_restarts_total", "Tasks of a service that failed and so needed a restart.",
+                List.of("service"), callback -> collectFailures(state.get(), FailureHistory::getFailedCount, callback));
+        metrics.counters("mure_service_oom_kills_total", "Tasks of a service that ran out of memory.",
+                List.of("service"),
+                callback -> collectFailures(state.get(), FailureHistory::getOutOfMemoryCount, callback));
         metrics.gauges("mure_service_domain_failing", "1 while many requests to a service's domains fail, else 0.",
                 "service", callback -> collectFailingDomains(state.get(), callback));
         metrics.gauges("mure_job_last_run_failed", "1 if the last finished run of a scheduled job failed, else 0.",
@@ -79,6 +88,10 @@ public final class StateMetrics {
                 "volume", callback -> collectBackupProblems(state.get(), callback));
         metrics.gauges("mure_volume_backup_timestamp_seconds", "The moment of a volume's newest backup, Unix time.",
                 "volume", callback -> collectNewestBackups(state.get(), callback));
+        metrics.gauge("mure_cluster_backup_timestamp_seconds",
+                "When 'mure swarm backup' last saved a backup, Unix time; 0 if never.",
+                () -> (double) state.get().cluster().orElseGet(Cluster::getDefaultInstance).getBackedUpAt()
+                        .getSeconds());
     }
 
     /** Registers the metric of lost history, which needs no leader. */
@@ -125,6 +138,24 @@ public final class StateMetrics {
         callback.call(state.rollouts().size(), "rollout");
         callback.call(state.tasks().size(), "task");
         callback.call(state.requestCount(), "request");
+    }
+
+    /** A node that has left the cluster is expected to be down, so it is counted separately. */
+    private static void collectNodes(ClusterState state, GaugeWithCallback.Callback callback) {
+        List<Node> members = state.nodes().stream()
+                .filter(node -> !node.getLeaving() || node.getState() == NodeState.NODE_STATE_READY).toList();
+        countByState(members, Node::getState, NodeState.values(), "NODE_STATE_", callback);
+        callback.call((double) state.nodes().size() - members.size(), "left");
+    }
+
+    /** Omits the jobs of {@code mure run}, each of which has a new name. */
+    private static void collectFailures(ClusterState state, ToLongFunction<FailureHistory> count,
+            CounterWithCallback.Callback callback) {
+        for (Service service : state.services()) {
+            if (!service.getRemoved() && !service.hasOneOff()) {
+                callback.call((double) count.applyAsLong(TaskFailures.of(state, service.getId())), service.getName());
+            }
+        }
     }
 
     /** A slot whose task exited with 0 and is not restarted, as in a run-once service, does not count as desired. */

@@ -7,11 +7,13 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.judging.Dependencies;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FailedTask;
 import dev.mure.v1.FailureHistory;
 import dev.mure.v1.FailureKind;
@@ -124,6 +126,9 @@ final class FailurePlanner implements Planner {
         FailureHistory.Builder next = history.toBuilder().setFailedCount(history.getFailedCount() + failures.size());
         for (Task task : failures) {
             next.setNewest(copyOf(state, task));
+            if (ErrorReasons.of(task).getCode() == ErrorReason.Code.OUT_OF_MEMORY) {
+                next.setOutOfMemoryCount(next.getOutOfMemoryCount() + 1);
+            }
             if (task.getStatus().getContainer().getStarted()) {
                 next.addRetained(next.getNewest());
             }

@@ -50,7 +50,7 @@ class CapacityHoldsTest {
                 .scale(5).settleFor(10_000);
         List<Task> lost = cluster.state().tasksOnNode("n1");
 
-        cluster.nodeDown("n1").nodeDown("n2").settleFor(10_000).report("n1", node -> node);
+        cluster.nodeDown("n1").settleFor(10_000).nodeDown("n2").settleFor(10_000).report("n1", node -> node);
         lost.forEach(task -> cluster.crash(task, ErrorReason.Code.CODE_UNSPECIFIED));
         cluster.settleFor(10_000).report("n2", node -> node).settleFor(30_000);
 

@@ -21,6 +21,7 @@ import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,9 +69,15 @@ class RollingUpgradeIT {
         upgradeAndDowngrade(System.getProperty("mure.previous"));
     }
 
+    /** Returns all releases but the latest, unless the property {@code mure.releases} names some of them. */
     static List<String> olderReleases() throws IOException {
-        List<String> commits = PreviousVersion.commits();
-        return commits.subList(0, commits.size() - 1);
+        List<String> commits = new ArrayList<>(PreviousVersion.commits());
+        commits.removeLast();
+        String selected = System.getProperty("mure.releases");
+        if (selected != null) {
+            commits.removeIf(commit -> !selected.contains(commit));
+        }
+        return commits;
     }
 
     private static void upgradeAndDowngrade(String commit) {

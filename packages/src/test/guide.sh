@@ -8,13 +8,18 @@ guide_sections=(the-site-returns-errors restore-a-database every-machine-is-gone
 laptop=5
 typed_blocks=0
 
+# code_block PAGE LANGUAGE NUMBER
+code_block() {
+    awk -v fence='```'"$2" -v wanted="$3" '
+        $0 == fence { inside = ++count == wanted; next }
+        /^```/ { inside = 0 }
+        inside' "$1"
+}
+
 # guide_block LANGUAGE NUMBER: prints a code block, with this test's addresses and values for its placeholders.
 guide_block() {
     local text word
-    text=$(awk -v fence='```'"$1" -v wanted="$2" '
-        $0 == fence { inside = ++count == wanted; next }
-        /^```/ { inside = 0 }
-        inside' "$guide_page")
+    text=$(code_block "$guide_page" "$1" "$2")
     for word in TOKEN OLD_NODE ADDRESS_1 ADDRESS_2 DB_PASSWORD BACKUP_PASSWORD S3_KEY_ID S3_SECRET_KEY WEBHOOK_URL; do
         ! grep -qw "$word" <<<"$text" || text=$(sed "s|\\b$word\\b|${!word:?}|g" <<<"$text")
     done
@@ -97,7 +102,8 @@ await_page() { await $laptop 'curl -s --cacert /shared/issuer.pem https://shop.e
 
 await_message() { await $laptop "curl -s '$WEBHOOK_URL/json?poll=1'" "$1" >/dev/null; }
 
-prepare_guide() {
+# Gives each machine an engine and the package's file, and the laptop the client and SSH access to the others.
+prepare_machines() {
     local node imports=()
     ../integration-tests/postgres-image >"$work/postgres.tar"
     for node in "${machines[@]}"; do
@@ -111,11 +117,16 @@ prepare_guide() {
     done
     wait "${imports[@]}"
     on $laptop 'dpkg -i mure_*.deb; mkdir -p /root/.ssh; ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519'
-    for node in 1 2 3 4; do
+    for node in "${machines[@]}"; do
+        [ "$node" != $laptop ] || continue
         install -D -m 600 "$work/root$laptop/root/.ssh/id_ed25519.pub" "$work/root$node/root/.ssh/authorized_keys"
-        on $node 'systemctl start ssh'
+        on "$node" 'systemctl start ssh'
         on $laptop "ssh-keyscan 10.77.0.$node >>/root/.ssh/known_hosts"
     done
+}
+
+prepare_guide() {
+    prepare_machines
     resolve_domain 1
     start_servers
     release laptop "$(orders_page first)"

@@ -160,7 +160,12 @@ final class Quiescence {
             if (!hasSlot && eligible && isUsable(state, node.getId())) {
                 problems.add(service.getId() + " is missing on " + node.getId());
             }
-            if (hasSlot && (!eligible || node.getAvailability() == Node.Availability.DRAIN)) {
+            // Global tasks leave last. The other tasks' own checks decide whether those may still be there.
+            boolean othersRemain = node.getState() == NodeState.NODE_STATE_READY && state.tasksOnNode(node.getId())
+                    .stream()
+                    .filter(TaskStates::occupiesNode).flatMap(task -> state.service(task.getServiceId()).stream())
+                    .anyMatch(other -> other.hasJob() || !other.hasGlobal());
+            if (hasSlot && (!eligible || (node.getAvailability() == Node.Availability.DRAIN && !othersRemain))) {
                 problems.add(service.getId() + " is still on " + node.getId() + ", which it has to leave");
             }
         }

@@ -266,6 +266,10 @@ final class NodeCauses {
         if (Eviction.isDeferredForJob(state, task)) {
             return new RemainingTask(task, "is a running job: the drain waits for it to finish", Optional.empty());
         }
+        if (state.service(task.getServiceId()).filter(service -> service.hasGlobal() && !service.hasJob())
+                .isPresent()) {
+            return new RemainingTask(task, "is global: it stops after the node's other tasks", Optional.empty());
+        }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
         Optional<Task> successor =
                 slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
 import dev.mure.v1.PlannedDeparture.Fate;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
@@ -97,7 +98,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         }
         // A task that has a node is assumed to run there, even if the simulation ended before it did.
         ids.removeIf(id -> state.service(id).filter(service -> !service.hasJob() && !service.getRemoved()).isEmpty()
-                || state.tasksOfService(id).stream().anyMatch(task -> TaskStates.isLive(task)
+                || state.tasksOfService(id).stream().anyMatch(task -> TaskStates.isLive(task) && !stopsLast(state, task)
                         && !EffectiveTaskState.isUnassigned(task) && !EffectiveTaskState.isLost(state, task)));
         return ids;
     }
@@ -123,6 +124,9 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         if (Eviction.isDeferredForJob(state, task)) {
             return new Departure(task, Fate.FINISHES, "", "");
         }
+        if (stopsLast(state, task)) {
+            return new Departure(task, Fate.ENDS, "", "");
+        }
         List<Task> successors = successors(state, task);
         Optional<String> error = firstError(successors);
         if (state.task(task.getId()).filter(TaskStates::isLive).isPresent()) {
@@ -139,6 +143,12 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
                 .map(successor -> new Departure(task, Fate.MOVES, successor.getNodeId(), ""))
                 .orElseGet(
                         () -> new Departure(task, Fate.STRANDED, "", error.orElse("its replacement does not start")));
+    }
+
+    /** True for a global task on a drained node. It only waits for the other tasks, and blocks nothing itself. */
+    private static boolean stopsLast(ClusterState state, Task task) {
+        return state.node(task.getOnlyNodeId()).filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+                .isPresent();
     }
 
     private static List<Task> successors(ClusterState state, Task task) {

@@ -23,6 +23,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +38,7 @@ import java.util.stream.Collectors;
  * the limits of an update.
  *
  * <p>The slot of a node that is down is kept, because it cannot be replaced elsewhere. So is the slot of a job that has
- * started.
+ * started, and for a while that of a drained node; see {@link DrainOrder}.
  */
 public final class GlobalPlanner implements Planner {
 
@@ -65,11 +66,31 @@ public final class GlobalPlanner implements Planner {
      * terminates.
      */
     private static Collection<Service> servicesToReconcile(ClusterState state, Changes changed) {
-        return changed.nodes().isEmpty()
+        return changed.nodes().isEmpty() && !mayHaveAdvancedDrain(state, changed)
                 ? changed.affectedServicesIn(state).stream()
                         .filter(service -> service.hasJob() || changed.services().contains(service.getId()))
                         .toList()
                 : state.services();
+    }
+
+    /** True if a task has changed on a drained node. The node of a deleted task is unknown. */
+    private static boolean mayHaveAdvancedDrain(ClusterState state, Changes changed) {
+        boolean deleted = false;
+        for (String id : changed.tasks()) {
+            Optional<Task> task = state.task(id);
+            // Reacting to this planner's own removals would put all batches into one round.
+            if (task.filter(found -> found.getDesired().getState() != TaskState.TASK_STATE_REMOVE
+                    || TaskStates.isTerminal(found))
+                    .map(Task::getNodeId).flatMap(state::node).filter(GlobalPlanner::isDrained).isPresent()) {
+                return true;
+            }
+            deleted |= task.isEmpty();
+        }
+        return deleted && state.nodes().stream().anyMatch(GlobalPlanner::isDrained);
+    }
+
+    private static boolean isDrained(Node node) {
+        return node.getAvailability() == Node.Availability.DRAIN;
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
@@ -81,7 +102,8 @@ public final class GlobalPlanner implements Planner {
         List<Slot> surplus = slots.stream().filter(slot -> {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(eligibility::mayKeepSlot).isEmpty()
+                    || (state.node(nodeId).filter(eligibility::mayKeepSlot)
+                            .filter(node -> !isDrained(node) || DrainOrder.waitsForOthers(state, slot)).isEmpty()
                             && !isKeptForJob(state, service, slot));
         }).toList();
         boolean mayCreateTasks = ScheduledRuns.mayCreateTasks(state, service);
@@ -165,8 +187,7 @@ public final class GlobalPlanner implements Planner {
         }
 
         boolean mayKeepSlot(Node node) {
-            return node.getAvailability() != Node.Availability.DRAIN && matchesPlacement(node)
-                    && !devices.isKnownToBeUnmetBy(node);
+            return matchesPlacement(node) && !devices.isKnownToBeUnmetBy(node);
         }
 
         boolean mayGetSlot(Node node) {

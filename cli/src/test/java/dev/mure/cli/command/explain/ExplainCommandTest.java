@@ -11,6 +11,7 @@ import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ExplainRequest;
 import dev.mure.v1.ExplainResponse;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.Urgency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,5 +119,35 @@ class ExplainCommandTest extends TestWithManager {
                     .startsWith("mure: the client certificate of " + certificate + " expired on 2020-01-")
                     .endsWith(": create a new one with 'mure swarm client-certificate' on a manager\n");
         }
+    }
+
+    @Test
+    void aCheckFailsForAProblemInEveryFormat() {
+        stubExplanations(List.of(CRASH), 0);
+        assertThat(mure("explain", "--check")).isEqualTo(
+                new CliRun(ExitCode.FAILURE, mure("explain").out(), "mure: the check failed: program-ended\n"));
+        assertThat(mure("explain", "--check", "--format", "json").exitCode()).isEqualTo(ExitCode.FAILURE);
+    }
+
+    @Test
+    void aCheckPassesWithNotesAndPiledReplicas() {
+        stubExplanations(List.of(CRASH.toBuilder().setUrgency(Urgency.URGENCY_NOTE).build(),
+                CRASH.toBuilder().setUrgency(Urgency.URGENCY_WAITS).setCause("replicas-not-spread").build()), 0);
+        assertThat(mure("explain", "--check")).isEqualTo(mure("explain"));
+    }
+
+    @Test
+    void onlyACheckFailsWithoutALeader() {
+        manager.respond("Explain", ExplainResponse.newBuilder().setStale(true).addExplanations(CRASH).build());
+        assertThat(mure("explain", "--check").exitCode()).isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(mure("explain").exitCode()).isEqualTo(ExitCode.OK);
+    }
+
+    @Test
+    void aCheckOutlastsAnElection() {
+        manager.respond("Explain", ExplainResponse.newBuilder().setStale(true).build());
+        stubExplanations(List.of(CRASH.toBuilder().setCause("manager-silent").build()), 0);
+        stubExplanations(List.of(), 0);
+        assertThat(mure("explain", "--check")).isEqualTo(new CliRun(ExitCode.OK, "no problems found\n", ""));
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.control;
 
+import dev.mure.client.outcome.ProblemRule;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
@@ -63,10 +64,18 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
             }
             return (current.isPresent() ? Freshness.LINEARIZABLE : Freshness.stale(reads.leaderlessSince()))
                     .stamp(ExplainResponse.newBuilder()
-                            .addAllExplanations(found.stream().limit(MAX_EXPLANATIONS).toList())
+                            .addAllExplanations(truncate(found))
                             .setLeftOut(Math.max(0, found.size() - MAX_EXPLANATIONS))
                             .build(), state, stateClock.getAsLong());
         });
+    }
+
+    /** Omits problems last, so that a check sees them behind any number of other findings. */
+    private static List<Explanation> truncate(List<Explanation> found) {
+        return found.size() <= MAX_EXPLANATIONS
+                ? found
+                : found.stream().sorted(Comparator.comparing(ProblemRule::isProblem).reversed()).limit(MAX_EXPLANATIONS)
+                        .toList();
     }
 
     /** Returns the result of a linearizable read; empty if no leader confirms it soon. */

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.Restart;
 import dev.mure.v1.Share;
@@ -169,5 +170,21 @@ class EvictionPlannerTest {
         web.settleFor(11_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.placement()).isEqualTo("1@n1 2@n1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAnExplicitLimitCountsAMemberThatWaitsForItsNode(boolean explicit) {
+        Scenario members = Scenario.nodes(3).create("v1", 0).update(spec -> {
+            spec.getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("data-{{.Task.Slot}}")
+                    .setTarget("/data");
+            return spec;
+        }).scale(3).settleFor(6_000);
+        if (explicit) {
+            members.maxUnavailable(1);
+        }
+        drain(members.nodeDown("n3").settleFor(20_000)).settleFor(20_000);
+        assertThat(members.oldest(1).getStatus().getState())
+                .isEqualTo(explicit ? TaskState.TASK_STATE_RUNNING : TaskState.TASK_STATE_SHUTDOWN);
     }
 }

@@ -61,7 +61,8 @@ public final class SpecFlags {
         specs.group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
                         "Maximum number of tasks that updates, rollbacks and drains together take out of service;"
-                                + " none = as many as the parallelism (default).");
+                                + " none = as many as the parallelism, not counting tasks that cannot be placed, crash"
+                                + " repeatedly or have been down for long (default).");
         PolicyFlags.UPDATE.declare(specs);
         PolicyFlags.ROLLBACK.declare(specs);
         SpecTable.FIELDS.forEach(flag -> flag.declare(specs.group(SpecTable.group(flag.path()))));

@@ -25,6 +25,7 @@ import dev.mure.manager.api.control.service.ServiceWatches;
 import dev.mure.manager.api.control.stack.StackCalls;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
 import dev.mure.manager.api.control.swarm.LostHistoryCalls;
+import dev.mure.manager.api.control.swarm.ReadinessCalls;
 import dev.mure.manager.api.control.swarm.SwarmCalls;
 import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
@@ -260,6 +261,7 @@ final class ManagerServer {
                 state, cluster.leader, cluster.quorum);
         NodeViews nodeViews = new NodeViews(nodeId, cluster.raft, cluster.leader, cluster.quorum);
         SwarmView swarmView = new SwarmView(nodeId, options.httpAddress(), member, cluster.raft, cluster.quorum);
+        DescribeSwarm describeSwarm = new DescribeSwarm(cluster.leader, swarmView);
         ServerServiceDefinition methods = ControlMethods.of(cluster.decisions, cluster.reads,
                 new ServiceCalls(forecaster, cluster.reads, ids, state::nowMillis, cluster.serviceWatches,
                         agents.queries),
@@ -274,7 +276,8 @@ final class ManagerServer {
                 new ImageCalls(state, agents.streams),
                 new DomainCalls(InstantSource.system()), new ReceiverCalls(cluster.decisions),
                 new NodeCalls(cluster.decisions, forecaster, nodeViews, cluster.raft, cluster.membership, leave),
-                new SwarmCalls(cluster.reads, cluster.raft, leave, new DescribeSwarm(cluster.leader, swarmView)),
+                new ReadinessCalls(agents.queries, describeSwarm, state::nowMillis),
+                new SwarmCalls(cluster.reads, cluster.raft, leave, describeSwarm),
                 new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),
                         new ClientCertificates(random, InstantSource.system()), new EncryptionKeys(keys::ring, random)),
                 new StreamCalls(state, agents.streams), cluster.eventWatches, cluster.clusterWatches,

@@ -8,8 +8,8 @@ public final class ExitCode {
             "Success. For 'service rollback' and 'rollout watch', this includes a requested rollback.");
     public static final ExitCode FAILURE = new ExitCode(1,
             "The request was rejected or failed: no such object, a name conflict, an invalid value, an update"
-                    + " superseded by another, a release that stays but runs no task or fails nearly all requests, or"
-                    + " a plan with blockers. Standard error has the reason.");
+                    + " superseded by another, a release that stays but runs no task or fails nearly all requests,"
+                    + " a plan with blockers, or a problem found by 'explain --check'. Standard error has the reason.");
     public static final ExitCode UNREACHABLE = new ExitCode(3,
             "No manager is reachable, or there is no leader. Nothing was changed.");
     public static final ExitCode OUTCOME_UNKNOWN = new ExitCode(4,
@@ -26,6 +26,7 @@ public final class ExitCode {
             "The progress deadline passed, and the rollout is paused. For 'service create' and 'scale': no further"
                     + " task started within that time, or the missing tasks will not be restarted. For a job:"
                     + " its run failed or timed out. For a drain with --wait: no task left the node or was stopping within that time."
+                    + " For --availability active with --wait: no further part of the node came back within that time."
                     + " For 'domain move': the service did not become ready for the domain.");
     public static final ExitCode BUG = new ExitCode(70, "An internal error: a bug in Mure.");
     public static final ExitCode WRONG_USAGE = new ExitCode(125,

@@ -49,8 +49,9 @@ final class NodeUpdate implements Command {
                         "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved."
                                 + " Then move the backups that it holds, and warn of other data that exists only there.")
                 .flag("--wait",
-                        "With --availability drain: wait until the node's tasks have left, and show what blocks"
-                                + " them.")
+                        "With --availability drain: wait until the node's tasks have left and their replacements run."
+                                + " With --availability active: wait until its agent, its manager and the tasks"
+                                + " that waited for it are back.")
                 .flag("-q", "--quiet", "With --wait: print no progress.")
                 .build();
     }
@@ -75,8 +76,10 @@ final class NodeUpdate implements Command {
                 default -> throw Flags.invalid("--availability", availability, "active, pause or drain");
             });
         }
-        if (flags.isSet("--wait") && request.getAvailability() != Node.Availability.DRAIN) {
-            throw new CliUsageException("--wait requires --availability drain: only a drain moves tasks off a node");
+        boolean awaitsDrain = flags.isSet("--wait") && request.getAvailability() == Node.Availability.DRAIN;
+        boolean awaitsActivation = flags.isSet("--wait") && request.getAvailability() == Node.Availability.ACTIVE;
+        if (flags.isSet("--wait") && !awaitsDrain && !awaitsActivation) {
+            throw new CliUsageException("--wait requires --availability drain or active");
         }
         if (flags.isSet("--move-volumes") && request.getAvailability() != Node.Availability.DRAIN) {
             throw new CliUsageException("--move-volumes requires --availability drain");
@@ -107,6 +110,7 @@ final class NodeUpdate implements Command {
                 new RemainingData(invocation, node).printPlan();
             }
             warnings.print(invocation);
+            invocation.warn(plan.getRisksList());
             invocation.out().append(NodePlanText.print(node, plan));
             return NodePlanText.countBlocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
@@ -116,10 +120,12 @@ final class NodeUpdate implements Command {
         List<String> drainWarnings = request.getAvailability() == Node.Availability.DRAIN
                 ? drainWarnings(invocation, request.build())
                 : List.of();
-        int tasks = flags.isSet("--wait") ? DrainFollower.countTasks(invocation, node) : 0;
-        String id = invocation.client()
-                .call(request.setRequest(invocation.newRequestId(0)).build(), UpdateNodeResponse.getDefaultInstance())
-                .getId();
+        int tasks = awaitsDrain ? DrainFollower.countTasks(invocation, node) : 0;
+        UpdateNodeRequest update = request.setRequest(invocation.newRequestId(0)).build();
+        UpdateNodeResponse response = awaitsActivation
+                ? new ActivationFollower(invocation, node).activate(update)
+                : invocation.client().call(update, UpdateNodeResponse.getDefaultInstance());
+        String id = response.getId();
         warnings.print(invocation);
         invocation.warn(drainWarnings);
         invocation.out().append(node).append('\n');
@@ -129,7 +135,10 @@ final class NodeUpdate implements Command {
         if (flags.isSet("--move-volumes")) {
             new RemainingData(invocation, node).startMoving();
         }
-        if (flags.isSet("--wait")) {
+        if (awaitsActivation) {
+            new ActivationFollower(invocation, node).awaitReady(response);
+        }
+        if (awaitsDrain) {
             new DrainFollower(invocation, node, id, tasks).awaitEmpty();
         }
         if (flags.isSet("--move-volumes")) {

@@ -27,6 +27,7 @@ import dev.mure.manager.api.control.service.ServiceWatches;
 import dev.mure.manager.api.control.stack.StackCalls;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
 import dev.mure.manager.api.control.swarm.LostHistoryCalls;
+import dev.mure.manager.api.control.swarm.ReadinessCalls;
 import dev.mure.manager.api.control.swarm.SwarmCalls;
 import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
@@ -356,6 +357,8 @@ public final class InMemoryManager implements AutoCloseable {
                 new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,
                         membership,
                         leave),
+                new ReadinessCalls(this::queryAgent,
+                        new DescribeSwarm(leaderClient, GetSwarmStatusResponse::getDefaultInstance), state::nowMillis),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(leaderClient,
                         () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(id, new Random(1)),

@@ -3,10 +3,12 @@ package dev.mure.manager.planning.forecast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.PutNode;
+import dev.mure.v1.SetManagerRole;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -84,5 +86,34 @@ class NodeForecastTest {
         assertThat(forecast.durationMillis()).isEmpty();
         assertThat(forecast.departures()).extracting(departure -> departure.fate().name()).containsOnly("MOVES",
                 "FATE_UNSPECIFIED");
+    }
+
+    private static List<String> risks(Scenario cluster, String... reachable) {
+        return DrainRisks.of(cluster.state(), cluster.state().node("n1").orElseThrow(), forecastDrain(cluster, true),
+                List.of(reachable)::contains);
+    }
+
+    @Test
+    void warnsOfAServiceThatIsAlreadyShortOfTasks() {
+        Scenario cluster = Scenario.nodes(3).create("v1", 3).settleFor(6_000);
+        assertThat(risks(cluster)).isEmpty();
+        assertThat(risks(cluster.nodeDown("n3")))
+                .containsExactly("web is already short of tasks (2/3 running), and the drain stops more");
+    }
+
+    @Test
+    void warnsIfTheManagersCannotSpareTheNode() {
+        Scenario cluster = promote(Scenario.nodes(3), "n1");
+        assertThat(risks(cluster, "n1"))
+                .containsExactly("the managers lose their quorum if n1 goes down: it is the only manager");
+        assertThat(risks(promote(cluster, "n2"), "n1", "n2")).hasSize(1);
+        assertThat(risks(promote(cluster, "n3"), "n1", "n2"))
+                .containsExactly("the managers lose their quorum if n1 goes down: only 1 of 3 would be reachable");
+        assertThat(risks(cluster, "n2", "n3")).isEmpty();
+    }
+
+    private static Scenario promote(Scenario cluster, String node) {
+        return cluster.commit(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId(node)
+                .setRole(ManagerRole.newBuilder().setRaftPeerId(node))));
     }
 }

@@ -9,6 +9,7 @@ import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.forecast.DrainRisks;
 import dev.mure.manager.planning.forecast.NodeForecast;
 import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -54,7 +55,7 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
         this.leadership = leadership;
         this.membership = membership;
         this.voterRemoval = new VoterRemoval(decisions, membership, leaveSwarm);
-        this.plans = new NodePlans(forecaster);
+        this.plans = new NodePlans(forecaster, leadership);
     }
 
     @Override
@@ -85,7 +86,7 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
     }
 
     /** Predicts the effect on a node's tasks if the node is drained or its labels change. */
-    private record NodePlans(Forecaster forecaster) {
+    private record NodePlans(Forecaster forecaster, KnownLeader leadership) {
 
         PlanNodeUpdateResponse plan(UpdateNodeRequest update)
                 throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
@@ -104,6 +105,11 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
                             .toList())
                     .setIndex(state.index());
             forecast.durationMillis().ifPresent(millis -> plan.setEstimate(Durations.fromMillis(millis)));
+            if (update.getAvailability() == Node.Availability.DRAIN) {
+                plan.addAllRisks(DrainRisks.of(state, state.node(dryRun.result().response().getId()).orElseThrow(),
+                        forecast,
+                        id -> leadership.leaderId().filter(id::equals).isPresent() || leadership.isInContactWith(id)));
+            }
             return plan.build();
         }
 

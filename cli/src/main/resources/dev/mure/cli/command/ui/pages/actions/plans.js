@@ -42,7 +42,7 @@ export function RolloutPlan({ plan }) {
 }
 
 /** @param {{plan: v1.PlanNodeUpdateResponseJson}} props */
-export function DrainPlan({ plan: { tasks = [], estimate } }) {
+export function DrainPlan({ plan: { tasks = [], estimate, risks = [] } }) {
   /** @param {v1.PlannedDeparture_FateJson | undefined} fate */
   const withFate = (fate) => tasks.filter((task) => task.fate === fate);
   /** @param {v1.PlannedDepartureJson[]} departures */
@@ -63,6 +63,7 @@ export function DrainPlan({ plan: { tasks = [], estimate } }) {
   return html`
     <p>The node accepts no new tasks${tasks.length ? `, and ${pluralize(tasks.length, 'task has', 'tasks have')} to leave` : '. It has no tasks to move'}.</p>
     ${stopped && html`<p class="problem broken">${stopped}</p>`}
+    ${risks.map((risk) => html`<p class="problem waits">Warning: ${risk}.</p>`)}
     <${DetailList} details=${details} />
     ${blocked
       .slice(0, MAX_SHOWN)

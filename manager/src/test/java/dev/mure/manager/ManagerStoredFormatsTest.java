@@ -514,6 +514,14 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsProvisionalHealth() throws Exception {
+        try (InputStream in = resource("provisional.container")) {
+            assertThat(ContainerStatus.parseFrom(in).getProvisionalHealth())
+                    .isEqualTo(ContainerStatus.ProvisionalHealth.FAILING);
+        }
+    }
+
+    @Test
     void readsTheStatusOfAKilledContainer() throws Exception {
         try (InputStream in = resource("killed.container")) {
             assertThat(ContainerStatus.parseFrom(in).getKilledAfter().getSeconds()).isEqualTo(10);

@@ -79,8 +79,10 @@ class VolumeAdviceIT {
         assertThat(mure.type("mure " + create("db", "dbdata", "--constraint node.hostname==a2")).err())
                 .contains("volume dbdata has data on a1, but the constraints of db exclude that node");
 
-        mure.type("mure service update -d --constraint-rm node.hostname==a2 --constraint-add node.hostname==a1 db")
-                .succeeded();
+        String constrain =
+                "mure service update -d --constraint-rm node.hostname==a2 --constraint-add node.hostname==a1 db";
+        assertThat(mure.run("explain", "db").out()).contains("volume dbdata started without its data on a1", constrain);
+        mure.type(constrain).succeeded();
         assertThat(mure.run("volume", "move", "--plan", "dbdata", "a1").succeeded())
                 .contains("Displaces: dbdata on a1");
         keep("db", "a1");

@@ -43,7 +43,8 @@ public final class PathCalls {
     public static <T, E extends Exception> Optional<T> run(String path, Duration timeout, Call<T, E> call)
             throws E, InterruptedException {
         Unfinished own = new Unfinished(new CountDownLatch(1), Deadline.after(timeout));
-        while (BY_PATH.putIfAbsent(path, own) instanceof Unfinished earlier) {
+        Unfinished earlier;
+        while ((earlier = BY_PATH.putIfAbsent(path, own)) != null) {
             if (!earlier.await(own.deadline)) {
                 return Optional.empty();
             }

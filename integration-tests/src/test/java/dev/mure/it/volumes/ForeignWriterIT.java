@@ -39,7 +39,7 @@ class ForeignWriterIT {
                 environment: {POSTGRES_PASSWORD: only-for-tests}
                 network_mode: none
                 stop_signal: SIGINT
-                volumes: ["%s:/var/lib/postgresql/data"]
+                volumes: ["SOURCE:/var/lib/postgresql/data"]
                 deploy: {update_config: {monitor: 1s}}
             volumes:
               data:
@@ -71,7 +71,7 @@ class ForeignWriterIT {
     @ParameterizedTest
     @CsvSource({"shop, ./data", "blog, data"})
     void aSecondServerNeverStartsOnTheData(String stack, String source) throws IOException {
-        Files.writeString(project.resolve("compose.yml"), COMPOSE_FILE.formatted(source));
+        Files.writeString(project.resolve("compose.yml"), COMPOSE_FILE.replace("SOURCE", source));
         type("docker tag " + HostImages.POSTGRES + " postgres:current").succeeded();
         String compose = "docker compose -p " + stack;
         for (int round = 0; round < 2; round++) {

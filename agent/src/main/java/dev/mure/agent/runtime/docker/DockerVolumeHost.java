@@ -166,7 +166,8 @@ final class DockerVolumeHost implements VolumeHost {
         try {
             return container.getImage().startsWith("sha256:")
                     ? engine.call("inspect " + nameOf(container), INSPECT_TIMEOUT,
-                            docker -> docker.inspectContainerCmd(container.getId()).exec().getConfig().getImage())
+                            docker -> Objects.requireNonNullElse(
+                                    docker.inspectContainerCmd(container.getId()).exec().getConfig().getImage(), ""))
                     : container.getImage();
         } catch (EngineApiException | ContainerRuntimeException e) {
             return container.getImage(); // One container that is gone or stuck must not hide the others.

@@ -82,6 +82,15 @@ class BindMountIT {
         advice.forEach(command -> mure.type(command).succeeded());
         assertThat(awaitNewTask(task.getTask().getId()).getNodeName()).isEqualTo(home);
         assertThat(mure.type("mure explain db").succeeded()).doesNotContain(data.toString());
+
+        Files.writeString(data.resolve("table"), "row");
+        mure.type("mure service update --replicas-max-per-node 1 --env-add A=2 db").succeeded();
+        String update = "mure service update --update-order start-first --env-add A=3 ";
+        String warning = "db.1 is replaced stop-first in place";
+        assertThat(mure.type(update + "--plan db")).satisfies(plan -> assertThat(plan.err()).contains(warning),
+                plan -> assertThat(plan.succeeded()).contains("stop-first"));
+        assertThat(mure.type(update + "db")).satisfies(result -> assertThat(result.err()).contains(warning),
+                result -> assertThat(result.exitCode()).isZero());
     }
 
     private TaskView awaitNewTask(String oldId) {

@@ -6,10 +6,12 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.service.ForeignWriters;
+import dev.mure.manager.operations.service.InPlaceWarnings;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.operations.stack.StackMembers;
+import dev.mure.manager.operations.stack.StackProjection;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.PathCopies;
 import dev.mure.manager.planning.storage.VolumeSurvey;
@@ -35,6 +37,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Queries the nodes for the volumes and bind sources of a request, and extends its decision by the responses. That
@@ -55,7 +58,8 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
             return decision;
         }
         SurveyedPaths paths = surveyPaths(specs);
-        return withVolumesAndWriters(paths.inService(decision), specs, paths);
+        return withVolumesAndWriters(InPlaceWarnings.extend(paths.inService(decision), specs, UnaryOperator.identity()),
+                specs, paths);
     }
 
     /** Also surveys the paths of services that the deployment may remove, because its rollback would bring them back. */
@@ -73,7 +77,7 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
             return deployment;
         }
         SurveyedPaths paths = surveyPaths(withMembers.values());
-        return withVolumesAndWriters(paths.inStack(stack.getName(), deployment), starting, paths);
+        return withVolumesAndWriters(inStack(stack.getName(), paths, deployment), starting, paths);
     }
 
     /** A dry run shows which services the rollback brings back. Their volumes have records already. */
@@ -97,7 +101,11 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
                 specs.put(step.getServiceName(), target.getSpec());
             }
         }
-        return surveyPaths(specs.values()).inStack(stack, rollback);
+        return inStack(stack, surveyPaths(specs.values()), rollback);
+    }
+
+    private static <R extends Message> Decision<R> inStack(String stack, SurveyedPaths paths, Decision<R> decision) {
+        return InPlaceWarnings.extend(paths.inStack(stack, decision), paths.specs(), new StackProjection(stack));
     }
 
     /** Returns the specs with mounts for which a dry run shows that tasks may start. */

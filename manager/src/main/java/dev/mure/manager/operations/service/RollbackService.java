@@ -5,6 +5,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.replication.leader.Decision;
@@ -61,11 +62,14 @@ public record RollbackService(RollbackServiceRequest request,
         List<Mutation> mutations = stackReason.isPresent()
                 ? Rollback.to(pending, recorded, target, stackReason.get(), nowMillis)
                 : Rollback.manuallyTo(pending, recorded, target, undoes, nowMillis);
+        ClusterState after = NextState.of(pending, mutations, nowMillis);
         return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
                 .setImage(target.getTask().getContainer().getImage())
                 .setRelease(Releases.of(pending, target))
                 .setUndoesRollback(undoes)
                 .addAllWarnings(warnings(pending, service, target))
+                .addAllWarnings(InPlaceUpdates.predict(after, after.service(service.getId()).orElseThrow(), nowMillis)
+                        .stream().toList())
                 .setIndex(NextState.index(pending, mutations))
                 .setSpecVersion(NextState.specVersion(pending, service, mutations))
                 .build());

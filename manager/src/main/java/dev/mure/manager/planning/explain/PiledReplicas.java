@@ -3,7 +3,8 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.node.SessionContinuity;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.task.Eviction;
+import dev.mure.manager.planning.storage.BindLocator;
+import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -16,11 +17,12 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the services whose replicas all run on one node, although replacing them would spread them. */
+/** Finds the services whose replicas all run on one node, although another node could run one. */
 final class PiledReplicas {
 
     /** A node that has only just returned may be flapping, or about to be rebooted again. */
@@ -45,10 +47,13 @@ final class PiledReplicas {
         }
         Task task = state.tasksOfService(service.getId()).stream().filter(TaskStates::isRunning).findFirst()
                 .orElseThrow();
-        if (!Eviction.isMovable(state, task)) {
+        if (!task.getOnlyNodeId().isEmpty() || state.currentRevision(service)
+                .filter(revision -> LocalVolumes.hasNamedVolume(revision.getTask())).isPresent()) {
             return Optional.empty();
         }
-        Task replacement = NewTask.heldBack(() -> "", new SlotId(service.getId(), task.getSlot()),
+        List<String> ties = new BindLocator(state).pathsTiedTo(task, task.getNodeId());
+        // Slot 0 has no data, and so shows where a replica would go without the ties.
+        Task replacement = NewTask.heldBack(() -> "", new SlotId(service.getId(), ties.isEmpty() ? task.getSlot() : 0),
                 service.getRevision(), Optional.of(task)).build();
         if (scheduler == null) {
             scheduler = Scheduler.bestNodes(state, nowMillis);
@@ -57,8 +62,19 @@ final class PiledReplicas {
                 .filter(node -> !node.getId().equals(task.getNodeId()) && isSettled(node))
                 .map(node -> new Cause(ProblemKind.REPLICAS_NOT_SPREAD, Urgency.URGENCY_WAITS,
                         "all " + slots.steadyCount() + " replicas run on " + Advice.nodeName(state, task)
-                                + ", although " + node.getName() + " could run one",
-                        () -> Advice.restart("spread them with a rolling restart", service)));
+                                + (ties.isEmpty()
+                                        ? ", although " + node.getName() + " could run one"
+                                        : ", because they may write to " + String.join(", ", ties) + " there"),
+                        () -> ties.isEmpty()
+                                ? Advice.restart("spread them with a rolling restart", service)
+                                : adviseOnTies(node)));
+    }
+
+    private static Advice adviseOnTies(Node free) {
+        return new Advice(
+                "if they only read that, provide it on " + free.getName() + " too and mount it read-only (:ro);"
+                        + " otherwise move it to shared storage, or constrain the service to its node",
+                "");
     }
 
     private static boolean isUnfinished(Rollout rollout) {

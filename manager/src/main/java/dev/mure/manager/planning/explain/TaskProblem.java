@@ -6,6 +6,7 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.ImportPhases;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.storage.VolumeMoves;
@@ -80,7 +81,7 @@ public final class TaskProblem {
     private boolean isAvoided(Task task) {
         return avoided.computeIfAbsent(task.getServiceId() + '/' + task.getRevision(),
                 key -> FailingNodes.of(state, task.getServiceId(), task.getRevision(), state.clockMillis()))
-                .contains(task.getNodeId());
+                .contains(task.getNodeId()) && !new BindLocator(state).isOnOwnNode(task);
     }
 
     /** Returns the result of {@link #describe}, or the task's own error if that result is empty. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -41,10 +42,11 @@ final class SlotOrder {
         }
     }
 
-    /** True if a new task that was to start first is unschedulable, and the current order allows stop-first. */
+    /** True if a new task that was to start first is unschedulable, and its order or its data calls for stop-first. */
     boolean mustStopFirst(Task successor) {
-        return configured != Order.START_FIRST && successor.getNodeId().isEmpty()
-                && !successor.getStatus().getError().isEmpty();
+        return InPlaceUpdates.awaitsStopFirst(successor)
+                || (configured != Order.START_FIRST && successor.getNodeId().isEmpty()
+                        && !successor.getStatus().getError().isEmpty());
     }
 
     private Optional<String> stopFirstReason(SlotTransition transition) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.storage.VolumeMoves;
@@ -140,11 +141,12 @@ final class SlotSwaps {
 
     /**
      * True if the slot is updated start-first. An old task that is not running does not justify an extra task, and is
-     * stopped as soon as the new one is prepared.
+     * stopped as soon as the new one is prepared, which may first need the fallback to stop-first.
      */
     private static boolean isStartFirst(SlotTransition transition, SlotProgress.Builder slot) {
         return transition.isDirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
-                && (transition.isRunning() || transition.runsAlongside());
+                && (transition.isRunning() || transition.runsAlongside()
+                        || transition.successor().filter(InPlaceUpdates::awaitsStopFirst).isPresent());
     }
 
     /**

@@ -59,14 +59,13 @@ record NodeGroups(List<int[]> groupOf) {
      * Counts the tasks in each group.
      *
      * @param tasks the number of the service's tasks, by node position
-     * @param leaving the position of a node that is about to lose a task; −1 if there is none
      */
-    GroupCounts count(int[] tasks, int leaving) {
+    GroupCounts count(int[] tasks) {
         List<int[]> counts = new ArrayList<>();
         for (int[] groups : groupOf) {
             int[] count = new int[groups.length];
             for (int i = 0; i < groups.length; i++) {
-                count[groups[i]] += tasks[i] - (i == leaving ? 1 : 0);
+                count[groups[i]] += tasks[i];
             }
             counts.add(count);
         }

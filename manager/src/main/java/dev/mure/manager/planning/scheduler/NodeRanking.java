@@ -3,12 +3,14 @@ package dev.mure.manager.planning.scheduler;
 import dev.mure.manager.planning.node.PlacementFailure;
 import dev.mure.manager.planning.scheduler.NodeGroups.GroupCounts;
 import dev.mure.manager.planning.service.ImportPhases;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataClaim;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.DataNodes;
 import dev.mure.manager.planning.storage.DataWaitReason;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.ResourceDemand;
@@ -45,8 +47,8 @@ import java.util.TreeSet;
  * <li>the lowest node id.</li>
  * </ol>
  *
- * <p>The predecessor is about to stop and is not counted. Tasks placed in the same round count immediately, so that a
- * batch is spread.
+ * <p>The predecessor is about to stop and is not counted, nor is any other task of the service whose replacement is
+ * placed. Tasks placed in the same round count immediately, so that a batch is spread.
  */
 final class NodeRanking {
 
@@ -57,6 +59,7 @@ final class NodeRanking {
     private final List<Candidate> candidates = new ArrayList<>();
     private final Map<String, Candidate> byNode = new HashMap<>();
     private final Map<String, int[]> serviceTaskCounts = new HashMap<>();
+    private final Map<String, OutgoingTasks> outgoingByService = new HashMap<>();
     private final Map<TaskClass, TaskRequirements> requirements = new HashMap<>();
     private final Map<TaskClass, NodeGroups> groups = new HashMap<>();
     /**
@@ -132,7 +135,8 @@ final class NodeRanking {
     Optional<NodeAssignment> place(Task task) {
         TaskClass taskClass = classify(task);
         Map<String, ResourceDemand> takenOver = takenOver(task);
-        if (takenOver.isEmpty() && unplaceable.contains(taskClass)) {
+        if ((takenOver.isEmpty() && unplaceable.contains(taskClass))
+                || findInPlaceBlocker(task, taskClass, takenOver).isPresent()) {
             return Optional.empty();
         }
         Optional<Candidate> best = findBest(task, taskClass, takenOver);
@@ -147,10 +151,48 @@ final class NodeRanking {
         return findBest(task, classify(task), capacityHolds.takenOverBy(task)).map(best -> best.capacity.node());
     }
 
+    /** Returns the blocker that applies if the task is to run alongside its predecessor. */
+    Optional<InPlaceUpdates.Blocker> findStartFirstBlocker(Task task) {
+        return findInPlaceBlocker(task, classify(task), Map.of());
+    }
+
+    /** Returns a blocker if only the slot's own tasks keep the task from its data, and the next best node has none. */
+    private Optional<InPlaceUpdates.Blocker> findInPlaceBlocker(Task task, TaskClass taskClass,
+            Map<String, ResourceDemand> takenOver) {
+        if (binds.dataPaths(task).isEmpty()) {
+            return Optional.empty();
+        }
+        TaskRequirements required = requirementsOf(taskClass, task);
+        List<Task> others = state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+                .filter(TaskStates::occupiesNode).toList();
+        for (Task old : others) {
+            Candidate own = byNode.get(old.getNodeId());
+            if (own == null || own.hasDiskFault || own.capacity.hasCapacity(required, takenOver(takenOver, own))
+                    || !suitableNodes(task, taskClass, required).contains(own)) {
+                continue;
+            }
+            List<Task> inTheWay = others.stream().filter(other -> other.getNodeId().equals(own.nodeId())).toList();
+            NodeCapacity freed = own.capacity.copy();
+            inTheWay.forEach(other -> freed.exclude(state.demandOf(other)));
+            Optional<String> path =
+                    binds.findContentLeftBehind(task, old, findBest(task, taskClass, takenOver).map(Candidate::nodeId));
+            if (path.isPresent() && freed.hasCapacity(required, ResourceDemand.NONE)) {
+                return Optional
+                        .of(new InPlaceUpdates.Blocker(own.capacity.node(), ExpandedSpec.expand(state, old, path.get()),
+                                !inTheWay.stream().allMatch(TaskStates::isDesired)));
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
     String explainUnschedulable(Task task) {
         TaskClass taskClass = Optional.ofNullable(dataBoundClasses.get(task.getId())).orElseGet(() -> classify(task));
         Map<String, ResourceDemand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
+        Optional<InPlaceUpdates.Blocker> blocker = findInPlaceBlocker(task, taskClass, takenOver);
+        if (blocker.isPresent()) {
+            return blocker.get().describe();
+        }
         String reason = takenOver.isEmpty()
                 ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
                 : reason(task, taskClass, takenOver);
@@ -191,25 +233,26 @@ final class NodeRanking {
         Optional<Task> predecessor = state.task(task.getPredecessorId());
         int predecessorPosition =
                 predecessor.map(old -> byNode.get(old.getNodeId())).map(match -> match.position).orElse(-1);
-        int leaving = predecessor.filter(TaskStates::isLive).isPresent() ? 1 : 0;
+        int[] outgoing = outgoingOf(task).countWith(predecessor);
+        int[] staying = new int[serviceTasks.length];
+        Arrays.setAll(staying, position -> serviceTasks[position] - outgoing[position]);
         Map<String, Integer> failures = failuresByNode(task);
         Set<String> fitGroup = volumeGroups.preferredNodes(task);
         Set<String> avoided = failingNodes.computeIfAbsent(taskClass.withoutLocation(),
                 key -> FailingNodes.of(state, taskClass.serviceId(), taskClass.revision(), nowMillis));
         GroupCounts groupCounts =
-                groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
-                        leaving > 0 ? predecessorPosition : -1);
+                groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(staying);
         BindLocator.Rating rating = binds.rate(task, () -> Arrays.stream(serviceTasks).sum());
         Optional<Ranked> best = Optional.empty();
         for (Candidate candidate : suitableNodes(task, taskClass, required)) {
             boolean isPredecessorNode = candidate.position == predecessorPosition;
-            int discount = isPredecessorNode ? leaving : 0;
-            int otherTasks = serviceTasks[candidate.position] - discount;
+            int otherTasks = staying[candidate.position];
             Ranked next = new Ranked(candidate, rating.of(candidate.nodeId(), otherTasks),
                     avoided.contains(candidate.nodeId()), fitGroup.contains(candidate.nodeId()),
+
                     failures.getOrDefault(candidate.nodeId(), 0), candidate.capacity.isAwaited(required.demand()),
                     groupCounts,
-                    otherTasks, candidate.liveTasks - discount, isPredecessorNode);
+                    otherTasks, candidate.liveTasks - outgoing[candidate.position], isPredecessorNode);
             // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
             if ((best.isEmpty() || next.isBetterThan(best.get()))
                     && candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
@@ -247,6 +290,7 @@ final class NodeRanking {
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
         binds.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
+        outgoingOf(task).addPredecessorOf(task);
         serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
         volumeGroups.recordPlacement(task, candidate.nodeId());
         reasons.clear();
@@ -305,6 +349,10 @@ final class NodeRanking {
                 key -> TaskRequirements.of(state, task).withHomeNode(key.homeNodeId));
     }
 
+    private OutgoingTasks outgoingOf(Task task) {
+        return outgoingByService.computeIfAbsent(task.getServiceId(), OutgoingTasks::new);
+    }
+
     private int[] countByNode(String serviceId) {
         int[] counts = new int[candidates.size()];
         state.liveTasksByNode(serviceId).forEach((nodeId, count) -> {
@@ -354,6 +402,40 @@ final class NodeRanking {
 
         TaskClass withoutLocation() {
             return new TaskClass(serviceId, revision, "", DataNodes.ANY, "", "", List.of());
+        }
+    }
+
+    /** The live tasks of one service whose replacements are placed. */
+    private final class OutgoingTasks {
+        private final Set<String> ids = new HashSet<>();
+        private int[] counts = new int[candidates.size()];
+
+        OutgoingTasks(String serviceId) {
+            if (state.rollout(serviceId).filter(RolloutStates::isInProgress).isEmpty()) {
+                return; // Spares a large scale-up the visit to all slots that are starting.
+            }
+            for (Task task : state.tasksOfSlots(serviceId, state.slotIndex(serviceId).unsteady())) {
+                if (TaskStates.isLive(task)) {
+                    addPredecessorOf(task);
+                }
+            }
+        }
+
+        void addPredecessorOf(Task task) {
+            counts = countWith(state.task(task.getPredecessorId()));
+            ids.add(task.getPredecessorId());
+        }
+
+        /** Counts these tasks and one more, by node position. */
+        int[] countWith(Optional<Task> task) {
+            Candidate node = task.filter(old -> TaskStates.isLive(old) && !ids.contains(old.getId()))
+                    .map(old -> byNode.get(old.getNodeId())).orElse(null);
+            if (node == null) {
+                return counts;
+            }
+            int[] result = counts.clone();
+            result[node.position]++;
+            return result;
         }
     }
 

@@ -12,6 +12,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Exempts from a stack's rollback other people's software that has upgraded well on its data, because the earlier image
@@ -45,7 +47,8 @@ public record KeptUpgrades(ClusterState state, StackRollout deployment) {
         Map<String, String> warnings = new TreeMap<>();
         for (StackStep step : upgrades()) {
             warnings.put(step.getServiceName(), "service " + step.getServiceName() + " stays on " + image(step)
-                    + ", because its earlier image may not read the upgraded data" + describeLostEndpoints(step));
+                    + ", because its earlier image may not read the upgraded data in " + describeData(step)
+                    + describeLostEndpoints(step));
             addNeeds(step, warnings);
         }
         if (warnings.isEmpty()) {
@@ -112,7 +115,8 @@ public record KeptUpgrades(ClusterState state, StackRollout deployment) {
 
     private boolean mayStay(StackStep step) {
         Service service = service(step).orElseThrow();
-        return service.getUpdate().getFailureAction() != UpdateConfig.FailureAction.ROLLBACK && !hasFailed(service);
+        return service.getUpdate().getFailureAction() != UpdateConfig.FailureAction.ROLLBACK
+                && !DataUpgrades.mixesImages(state, service) && !hasFailed(service);
     }
 
     /** The deployment names only its first failure, and does not watch a service whose step is done. */
@@ -132,6 +136,13 @@ public record KeptUpgrades(ClusterState state, StackRollout deployment) {
         return slot.tasks().stream().noneMatch(TaskStates::isRunning)
                 && slot.tasks().stream().anyMatch(task -> task.getRevision() == service.getRevision()
                         && task.getStatus().getFailure() == FailureKind.FAILURE_KIND_APPLICATION);
+    }
+
+    private String describeData(StackStep step) {
+        Service service = service(step).orElseThrow();
+        return DataUpgrades.dataMounts(state, service, state.currentRevision(service).orElseThrow()).stream()
+                .map(mount -> (mount.getType() == Mount.Type.VOLUME ? "volume " : "") + mount.getSource()).distinct()
+                .collect(Collectors.joining(", ", "", " (add :ro to a mount that it only reads)"));
     }
 
     /** Nothing may serve these after the rollback, for example if they have passed to a new proxy. */

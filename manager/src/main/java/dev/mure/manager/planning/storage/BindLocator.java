@@ -5,6 +5,7 @@ import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.spec.MountKind;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
@@ -42,8 +43,9 @@ import org.jspecify.annotations.Nullable;
  * storage that all nodes share. In order, a task prefers:
  *
  * <ol>
- * <li>the node on which its slot last started with its writable paths; for a job, the node of the services that write
- * to its paths;
+ * <li>the node on which its slot last started with its writable paths or, for a path that does not
+ * {@linkplain MountKind#tiesToNode tie} it, any node that has the same share or file; for a job, the node of the
+ * services that write to its paths;
  * <li>if no other slot has a task, the node with content in them: where another service uses it, or else where it
  * changed last;
  * <li>a node that has all of its paths.
@@ -59,7 +61,7 @@ public final class BindLocator {
     /**
      * A node's rating for one task. Higher values are better.
      *
-     * @param ownPaths the number of paths that the slot last used there
+     * @param ownPaths a score for the paths that the slot last used there, or may find there too
      * @param hint a weak preference, which yields to failures on the node
      */
     public record Affinity(int ownPaths, Content content, int hint) {
@@ -123,11 +125,28 @@ public final class BindLocator {
         if (mounts == null) {
             return (_, _) -> Affinity.NONE;
         }
-        Collection<String> ownNodes = ownNodes(task).values();
+        Map<String, String> ownNodes = ownNodes(task);
+        Map<String, MountKind> untied = new TreeMap<>();
+        lastNodes(task).forEach((path, node) -> untied.put(path, mounts.copies.kindOn(node, path)));
+        untied.keySet().removeAll(ownNodes.keySet());
+        List<String> compared = mounts.data.stream().filter(path -> !untied.containsKey(path)).toList();
         boolean alone = liveTasks.getAsInt() <= state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
                 .filter(other -> TaskStates.isLive(other) && !EffectiveTaskState.isUnassigned(other)).count();
-        return (node, serviceTasks) -> new Affinity(Collections.frequency(ownNodes, node),
-                alone ? mounts.contentOn(node) : Content.NONE, mounts.hint(node, serviceTasks, alone));
+        return (node, serviceTasks) -> {
+            // One path that ties the task outweighs all others.
+            int ownPaths = Collections.frequency(ownNodes.values(), node) * (untied.size() + 1);
+            int hint = mounts.hint(node, serviceTasks, alone);
+            for (Map.Entry<String, MountKind> path : untied.entrySet()) {
+                if (mounts.copies.has(node, path.getKey(), path.getValue())) {
+                    ownPaths++;
+                } else if (!mounts.copies.lacksContent(node, path.getKey())) {
+                    // Worth a try after failures: the node may be the share's server, or newer than the survey.
+                    ownPaths++;
+                    hint = -1;
+                }
+            }
+            return new Affinity(ownPaths, alone ? mounts.contentOn(node, compared) : Content.NONE, hint);
+        };
     }
 
     /** Lets the services that share the task's paths follow a placement that is not in the state yet. */
@@ -151,7 +170,7 @@ public final class BindLocator {
         Mounts mounts = new Mounts(service, spec);
         for (String path : mounts.data) {
             String recorded = mounts.recordedNodes.get(new SlotPath(slot, path));
-            if (recorded != null) {
+            if (recorded != null && mounts.ties(recorded, path)) {
                 return recorded::equals;
             }
         }
@@ -186,7 +205,7 @@ public final class BindLocator {
         Mounts mounts = mountsOf(task).orElseThrow();
         Placement placement = mounts.spec.getPlacement();
         if (placement.getVolumesElsewhere() || !Constraints.areMet(placement, node)
-                || mounts.data.stream().allMatch(path -> mounts.copies.isShared(node.getId(), path))) {
+                || mounts.data.stream().noneMatch(path -> mounts.ties(node.getId(), path))) {
             return Optional.empty();
         }
         long since = task.getStatus().getClockMillis();
@@ -206,7 +225,7 @@ public final class BindLocator {
                 || (node.getState() != NodeState.NODE_STATE_DOWN && NodeUnavailability.of(node).isPresent());
     }
 
-    /** Returns the sources, unexpanded, whose data ties the task to a node. */
+    /** Returns the sources, unexpanded, to whose data the task may write. */
     public List<String> dataPaths(Task task) {
         return mountsOf(task).map(mounts -> mounts.data).orElse(List.of());
     }
@@ -214,12 +233,48 @@ public final class BindLocator {
     /** Returns the {@link #dataPaths} whose data a task on another node would not see. */
     public List<String> pathsLeftBehind(Task task, String fromNodeId, String toNodeId) {
         return mountsOf(task).map(mounts -> mounts.data.stream()
-                .filter(path -> !mounts.copies.isShared(fromNodeId, path) || !mounts.copies.isShared(toNodeId, path))
+                .filter(path -> mounts.ties(fromNodeId, path)
+                        || !mounts.copies.has(toNodeId, path, mounts.copies.kindOn(fromNodeId, path)))
                 .toList()).orElse(List.of());
     }
 
-    /** Returns the node of the slot's data by path. Until the record names the slot, the slot's tasks decide. */
+    /** Returns the {@link #dataPaths} that tie the task's slot to the node. */
+    public List<String> pathsTiedTo(Task task, String nodeId) {
+        Map<String, String> nodes = ownNodes(task);
+        return dataPaths(task).stream().filter(path -> nodeId.equals(nodes.get(path))).toList();
+    }
+
+    /**
+     * Returns a path in which a task's slot has content on the old task's node, but would find none on another.
+     *
+     * @param toNodeId empty if no other node accepts the task
+     */
+    public Optional<String> findContentLeftBehind(Task task, Task old, Optional<String> toNodeId) {
+        Map<String, String> nodes = lastNodes(task);
+        for (String path : toNodeId.map(id -> pathsLeftBehind(task, old.getNodeId(), id))
+                .orElseGet(() -> pathsTiedTo(task, old.getNodeId()))) {
+            PathCopies copies = mountsOf(task).orElseThrow().copies;
+            int weightThere = toNodeId.flatMap(id -> copies.on(id, path)).map(PathCopies::weight).orElse(0);
+            if (old.getNodeId().equals(nodes.get(path)) && copies.weightFor(old, path) > weightThere) {
+                return Optional.of(path);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the nodes to which the task is tied, by path. */
     private Map<String, String> ownNodes(Task task) {
+        Map<String, String> nodes = new TreeMap<>(lastNodes(task));
+        mountsOf(task).ifPresent(mounts -> {
+            nodes.entrySet().removeIf(last -> !mounts.ties(last.getValue(), last.getKey()));
+            // A job was idle when the service moved. It would otherwise migrate or back up the copy that was left behind.
+            nodes.putAll(mounts.followedNodes);
+        });
+        return nodes;
+    }
+
+    /** Returns the node on which the slot last used each path. Until the record names the slot, its tasks decide. */
+    private Map<String, String> lastNodes(Task task) {
         Mounts mounts = mountsOf(task).orElse(null);
         if (mounts == null) {
             return Map.of();
@@ -245,8 +300,6 @@ public final class BindLocator {
             }
         }
         nodes.keySet().retainAll(mounts.data);
-        // A job was idle when the service moved. It would otherwise migrate or back up the copy that was left behind.
-        nodes.putAll(mounts.followedNodes);
         return nodes;
     }
 
@@ -301,12 +354,14 @@ public final class BindLocator {
         /** For a job of one task, the only node on which long-running services write to each path. */
         final Map<String, String> followedNodes = new HashMap<>();
         private final String serviceId;
+        private final int replicas;
         private final List<String> all;
         private final List<String> required;
         private final List<String> emptySomewhere;
 
         Mounts(Service service, TaskSpec spec) {
             this.serviceId = service.getId();
+            this.replicas = service.getReplicated().getReplicas();
             this.spec = spec;
             this.copies = PathCopies.of(state, service);
             this.data = copies.dataPaths(spec);
@@ -318,7 +373,7 @@ public final class BindLocator {
                 use.getSlotsList()
                         .forEach(slot -> recordedNodes.put(new SlotPath(slot, use.getPath()), use.getNodeId()));
             }
-            if (service.hasJob() && service.getReplicated().getReplicas() == 1) {
+            if (service.hasJob() && replicas == 1) {
                 all.forEach(this::followWriters);
             }
         }
@@ -333,11 +388,15 @@ public final class BindLocator {
             }
         }
 
-        Content contentOn(String nodeId) {
+        boolean ties(String nodeId, String path) {
+            return copies.kindOn(nodeId, path).tiesToNode(replicas);
+        }
+
+        Content contentOn(String nodeId, List<String> paths) {
             int weight = 0;
             boolean inUse = false;
             long changedMillis = 0;
-            for (String path : data) {
+            for (String path : paths) {
                 Optional<PathCopy> copy = copies.on(nodeId, path);
                 weight += copy.map(PathCopies::weight).orElse(0);
                 inUse |= otherUsers(nodeId, path).anyMatch(User::hasWritten);
@@ -373,7 +432,7 @@ public final class BindLocator {
             NavigableMap<Content, Set<String>> byContent = new TreeMap<>();
             for (Node node : state.nodes()) {
                 if (constraints.isMetBy(node)) {
-                    byContent.computeIfAbsent(contentOn(node.getId()), _ -> new TreeSet<>()).add(node.getId());
+                    byContent.computeIfAbsent(contentOn(node.getId(), data), _ -> new TreeSet<>()).add(node.getId());
                 }
             }
             byContent.remove(Content.NONE);
@@ -382,8 +441,7 @@ public final class BindLocator {
 
         /** Returns the other services whose data at the path a task would share only on this node. */
         private Stream<User> otherUsers(String nodeId, String path) {
-            if (TaskTemplate.isTemplated(path) || copies.isShared(nodeId, path)
-                    || copies.is(nodeId, path, PathCopy.Kind.SPECIAL)) {
+            if (TaskTemplate.isTemplated(path) || !copies.kindOn(nodeId, path).tiesToNode(1)) {
                 return Stream.empty();
             }
             return users().getOrDefault(new Location(path, nodeId), Set.of()).stream()

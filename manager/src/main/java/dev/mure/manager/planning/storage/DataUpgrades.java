@@ -1,10 +1,15 @@
 package dev.mure.manager.planning.storage;
 
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.spec.MountKind;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.Meta;
+import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
@@ -13,6 +18,8 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
+import dev.mure.v1.UpdateConfig;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +79,64 @@ public final class DataUpgrades {
 
     private static boolean changesImageOnData(ClusterState state, Service service, Revision earlier, Revision later) {
         return !service.hasJob() && !hasSameImage(earlier, later)
-                && WrittenData.isWrittenBy(state, service, later.getTask());
+                && !dataMounts(state, service, later).isEmpty();
+    }
+
+    /** Returns the mounts whose data the revision's image may convert. */
+    public static List<Mount> dataMounts(ClusterState state, Service service, Revision revision) {
+        PathCopies copies = PathCopies.of(state, service);
+        List<String> nodeIds = state.tasksOfService(service.getId()).stream().filter(TaskStates::hasStarted)
+                .map(Task::getNodeId).distinct().toList();
+        boolean runsAlone = !startsFirst(service) && !hasSeveralReplicas(state, service);
+        List<Mount> mounts = new ArrayList<>();
+        for (Mount mount : revision.getTask().getContainer().getMountsList()) {
+            for (String nodeId : nodeIds.isEmpty() ? List.of("") : nodeIds) {
+                MountKind kind = MountKind.of(mount, path -> copies.kindOn(nodeId, path));
+                // Unlike a configuration file, a database in one file has a single writer, and changes while that runs.
+                if (kind.isFile()
+                        ? runsAlone && copies.changedAfter(nodeId, BindSources.normalize(mount.getSource()),
+                                oldTaskMillis(state, revision))
+                        : kind.isWritten()) {
+                    mounts.add(mount);
+                    break;
+                }
+            }
+        }
+        return mounts;
+    }
+
+    /** True if the service's owner lets old and new images serve from the same data, so that both can read it. */
+    public static boolean mixesImages(ClusterState state, Service service) {
+        return startsFirst(service) && hasSeveralReplicas(state, service);
+    }
+
+    private static boolean startsFirst(Service service) {
+        return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST;
+    }
+
+    private static boolean hasSeveralReplicas(ClusterState state, Service service) {
+        return service.hasGlobal()
+                ? state.liveTasksByNode(service.getId()).size() > 1
+                : service.getReplicated().getReplicas() > 1;
+    }
+
+    /**
+     * Returns the wall time at which the last task before an upgrade was created; without a task history, its revision.
+     * The time at which the task was running would miss what it wrote before it became healthy.
+     */
+    private static long oldTaskMillis(ClusterState state, Revision upgrade) {
+        List<Meta> earlier = new ArrayList<>();
+        for (Revision revision : state.revisionsOf(upgrade.getServiceId())) {
+            if (!hasSameImage(revision, upgrade)) {
+                if (revision.getStable()) {
+                    earlier.add(revision.getMeta());
+                }
+                tasksOf(state, revision).stream().filter(TaskStates::hasStarted)
+                        .forEach(task -> earlier.add(task.getMeta()));
+            }
+        }
+        return earlier.stream().filter(meta -> meta.getCreatedVersion() < upgrade.getMeta().getCreatedVersion())
+                .mapToLong(meta -> Timestamps.toMillis(meta.getCreatedAt())).max().orElse(0);
     }
 
     /** Any revision with the image counts, because a rotation may have created a newer one. */

@@ -1,25 +1,32 @@
 package dev.mure.manager.planning.storage;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.spec.MountKind;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathSurvey;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Indexes what the nodes reported about the sources of bind mounts. */
 public final class PathCopies {
 
     private final Map<String, Map<String, PathCopy>> byPathAndNode = new HashMap<>();
+    private final Map<String, MountKind> usualKinds = new HashMap<>();
     /** Oldest first. A path is decoded on first use, because a stack's survey has those of all of its services. */
     private final List<PathSurvey> surveys;
 
@@ -84,9 +91,62 @@ public final class PathCopies {
         return on(nodeId, path).filter(PathCopy::getShared).isPresent();
     }
 
+    /**
+     * Classifies a writable path on a node. A node that has no content there is judged by the others, because its share
+     * may be unmounted, or it may have joined after the survey.
+     */
+    public MountKind kindOn(String nodeId, String path) {
+        MountKind usual = usualKind(path);
+        PathCopy copy = byNode(path).get(nodeId);
+        if (copy == null || usual == MountKind.HOST_PATH) {
+            return usual;
+        }
+        MountKind own = MountKind.of(copy);
+        return own == MountKind.DIRECTORY && weight(copy) == 0 ? usual : own;
+    }
+
+    /** Returns the kind on which all copies with content agree, or else a directory. One socket decides for all. */
+    private MountKind usualKind(String path) {
+        return usualKinds.computeIfAbsent(path, _ -> {
+            Set<MountKind> kinds = EnumSet.noneOf(MountKind.class);
+            for (PathCopy copy : at(path)) {
+                MountKind kind = MountKind.of(copy);
+                if (kind == MountKind.HOST_PATH) {
+                    return kind;
+                }
+                if (copy.getKind() == PathCopy.Kind.CONTENT) {
+                    kinds.add(kind);
+                }
+            }
+            return kinds.size() == 1 ? kinds.iterator().next() : MountKind.DIRECTORY;
+        });
+    }
+
+    /** True if the node itself has reported a path of this kind. */
+    boolean has(String nodeId, String path, MountKind kind) {
+        return on(nodeId, path).filter(copy -> MountKind.of(copy) == kind).isPresent();
+    }
+
+    /** True if the node has reported that the path is missing or empty. */
+    boolean lacksContent(String nodeId, String path) {
+        return on(nodeId, path).filter(copy -> weight(copy) == 0).isPresent();
+    }
+
+    boolean changedAfter(String nodeId, String path, long wallMillis) {
+        return on(nodeId, path).filter(copy -> Timestamps.toMillis(copy.getChangedAt()) > wallMillis).isPresent();
+    }
+
+    /** Returns the weight of a task's copy. A survey from before the task ran does not show that it is still empty. */
+    int weightFor(Task task, String path) {
+        long since = TaskStates.isRunning(task) ? task.getStatus().getRunningClockMillis() : Long.MAX_VALUE;
+        boolean outdated = surveys.stream()
+                .allMatch(survey -> survey.getClockMillis() <= since);
+        return Math.max(outdated ? 1 : 0, on(task.getNodeId(), path).map(PathCopies::weight).orElse(1));
+    }
+
     /** Returns the spec's writable sources, except sockets and devices. */
     public List<String> dataPaths(TaskSpec spec) {
-        return BindSources.writable(spec).stream().filter(path -> !isAnywhere(path, PathCopy.Kind.SPECIAL)).toList();
+        return BindSources.writable(spec).stream().filter(path -> usualKind(path).isWritten()).toList();
     }
 
     /** A copy that could not be inspected may have content, so it ranks above an empty one. */

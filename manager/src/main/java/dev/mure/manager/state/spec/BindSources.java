@@ -27,7 +27,7 @@ public final class BindSources {
 
     /** Returns those of {@link #all} that a task can write to. */
     public static List<String> writable(TaskSpec spec) {
-        return matching(spec, mount -> !mount.getReadOnly());
+        return matching(spec, mount -> MountKind.of(mount).isWritten());
     }
 
     /** Returns those of {@link #all} without which a node rejects the task. */
@@ -40,12 +40,16 @@ public final class BindSources {
         for (Mount mount : spec.getContainer().getMountsList()) {
             if (mount.getType() == Mount.Type.BIND && filter.test(mount)) {
                 String path = normalize(mount.getSource());
-                if (!SYSTEM_PATH.matcher(path).matches() && !paths.contains(path)) {
+                if (!belongsToHost(path) && !paths.contains(path)) {
                     paths.add(path);
                 }
             }
         }
         return paths;
+    }
+
+    static boolean belongsToHost(String path) {
+        return SYSTEM_PATH.matcher(path).matches();
     }
 
     /** Removes a trailing slash. */

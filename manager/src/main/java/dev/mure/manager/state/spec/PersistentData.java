@@ -6,8 +6,8 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 
 /**
- * Finds the tasks that may write to storage that outlives them: a named volume or a directory on their node. Such a
- * task should not run alongside its successor.
+ * Finds the tasks with a {@linkplain MountKind#isPersistent persistent} mount. Such a task should not run alongside its
+ * successor.
  */
 public final class PersistentData {
 
@@ -15,8 +15,7 @@ public final class PersistentData {
 
     public static boolean isUsedBy(TaskSpec spec) {
         for (Mount mount : spec.getContainer().getMountsList()) {
-            if ((mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty())
-                    || (mount.getType() == Mount.Type.BIND && !mount.getReadOnly())) {
+            if (MountKind.of(mount).isPersistent()) {
                 return true;
             }
         }

@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class KeptUpgradesTest extends DeployerFixture {
     private static final UnaryOperator<ServiceSpec.Builder> DATA = mount(Mount.Type.VOLUME, "data", 1);
     private static final String STAYS =
-            "service shop_db stays on db:2, because its earlier image may not read the upgraded data";
+            "service shop_db stays on db:2, because its earlier image may not read the upgraded data in volume data"
+                    + " (add :ro to a mount that it only reads)";
     private static final String RETURNS =
             "service shop_db returns to an earlier image (db:1), which may not read the data that db:2 has written";
 
@@ -280,7 +281,8 @@ class KeptUpgradesTest extends DeployerFixture {
         shop.deploy(false, stack.build());
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_PAUSED);
 
-        assertThat(shop.rollBack().getWarningsList()).containsExactly(paused.equals("db") ? RETURNS : STAYS);
+        assertThat(shop.rollBack().getWarningsList()).containsExactly(
+                paused.equals("db") ? RETURNS : STAYS.replace("volume data", "volume data{{.Task.Slot}}"));
 
         assertThat(shop.advance(20).runningImages()).isEqualTo("db=%s,%s web=web:1,web:1", expected, expected);
     }

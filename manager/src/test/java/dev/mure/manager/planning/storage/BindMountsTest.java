@@ -6,6 +6,7 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.ContainerSpec;
@@ -28,6 +29,7 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetNodeState;
+import dev.mure.v1.Share;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
@@ -80,15 +82,15 @@ class BindMountsTest {
                 .availability("n2", Node.Availability.ACTIVE);
     }
 
-    /** Stores one response per node: a kind, {@code nfs}, or the second at which the content changed. */
+    /** Stores one response per node: a kind, {@code nfs}, {@code file}, or the second at which the content changed. */
     private static Scenario surveyed(Scenario web, String responses) {
         List<PathCopy> copies = new ArrayList<>();
         for (String response : responses.split(" ", -1)) {
             PathCopy.Builder copy = PathCopy.newBuilder().setPath(PATH).setNodeId("n" + (copies.size() + 1))
-                    .setKind(PathCopy.Kind.CONTENT).setShared(response.equals("nfs"));
+                    .setKind(PathCopy.Kind.CONTENT).setShared(response.equals("nfs")).setFile(response.equals("file"));
             if (Character.isDigit(response.charAt(0))) {
                 copy.setChangedAt(Timestamps.fromSeconds(Long.parseLong(response)));
-            } else if (!copy.getShared()) {
+            } else if (!copy.getShared() && !copy.getFile()) {
                 copy.setKind(PathCopy.Kind.valueOf(response));
             }
             copies.add(copy.build());
@@ -193,6 +195,9 @@ class BindMountsTest {
             web.fail(1, TaskState.TASK_STATE_FAILED, kind);
             assertThat(web.placement()).isEqualTo("1@n3");
             assertThat(explain(web).toString()).doesNotContain("avoided");
+            for (Task task : web.tasks(1)) {
+                assertThat(new TaskProblem(web.state()).describe(task)).doesNotContain("avoided");
+            }
         }
     }
 
@@ -391,6 +396,143 @@ class BindMountsTest {
 
         assertThat(settledPlacement(web)).isEqualTo("1@n1");
         assertThat(explain(web)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EMPTY nfs nfs, n2", "EMPTY nfs MISSING, n2", "EMPTY 5 nfs, n2", "EMPTY EMPTY nfs, n3"})
+    void aTaskWhoseShareIsUnmountedFailsOverButNotToAnEmptyMountPoint(String responses, String node) {
+        Scenario web = surveyed(startOnN3(idle(PATH)), responses).availability("n2", Node.Availability.PAUSE)
+                .availability("n1", Node.Availability.PAUSE).observe(1, TaskState.TASK_STATE_FAILED);
+        web.availability("n1", Node.Availability.ACTIVE).availability("n2", Node.Availability.ACTIVE);
+
+        assertThat(settledPlacement(reject(web, PATH))).isEqualTo("1@" + node);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"5 EMPTY nfs", "nfs nfs 5"})
+    void anUpdateDoesNotSwitchBetweenAShareAndALocalCopy(String responses) {
+        assertThat(settledPlacement(surveyed(startOnN3(idle(PATH)), responses).update("v2"))).isEqualTo("1@n3");
+    }
+
+    private static Scenario piledOnN3(Scenario web) {
+        return web.availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE).scale(2)
+                .settleFor(10_000).availability("n2", Node.Availability.ACTIVE).advance(300_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"nfs nfs nfs, STOP_FIRST, 1", "file file file, START_FIRST, 1",
+        "SPECIAL SPECIAL SPECIAL, STOP_FIRST, 1",
+        "SPECIAL SPECIAL SPECIAL, STOP_FIRST, 2", "SPECIAL SPECIAL SPECIAL, START_FIRST, 2"})
+    void oneForcedUpdateSpreadsAPileFromABusyNode(String responses, UpdateConfig.Order order, int parallelism) {
+        Scenario web = piledOnN3(surveyed(idle(PATH), responses))
+                .updatePolicy(
+                        policy -> policy.setOrder(order).setParallelism(Share.newBuilder().setCount(parallelism)));
+        assertThat(explain(web)).extracting(Explanation::getCommand).containsExactly("mure service update --force web");
+
+        assertThat(settledPlacement(web.update(spec -> spec.setForceUpdate(1)))).isEqualTo("1@n2 2@n3");
+        assertThat(explain(web)).isEmpty();
+    }
+
+    @Test
+    void aPileOnADirectoryIsExplainedUntilTheMountIsReadOnly() {
+        Scenario web = piledOnN3(surveyed(idle(PATH), "5 5 5"));
+        assertThat(explain(web)).extracting(Explanation::getSummary)
+                .containsExactly("all 2 replicas run on n3, because they may write to /srv/db there");
+        assertThat(explain(web).getFirst().getStep()).contains(":ro");
+
+        web.update(
+                spec -> mounting(PATH, true).apply(spec.setContainer(spec.getContainer().toBuilder().clearMounts())));
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n2 2@n3");
+    }
+
+    @Test
+    void aPileThatAConstraintAsksForIsNoProblem() {
+        assertThat(explain(piledOnN3(surveyed(idle(PATH), "5 5 5").update(constrainedTo("n3"))))).isEmpty();
+    }
+
+    private static Scenario startFirstWithLimit(int perNode) {
+        return idle(PATH).update(spec -> spec.setPlacement(Placement.newBuilder().setMaxReplicas(perNode)))
+                .updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+                .rollbackPolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EMPTY MISSING 5, 1, n3, STOP_FIRST", "EMPTY EMPTY KIND_UNSPECIFIED, 1, n3, STOP_FIRST",
+        "MISSING MISSING file, 1, n3, STOP_FIRST", "EMPTY EMPTY nfs, 1, n3, STOP_FIRST",
+        "EMPTY EMPTY 5, 2, n3, START_FIRST", "EMPTY 4 5, 1, n2, START_FIRST", "EMPTY EMPTY EMPTY, 1, n1, START_FIRST",
+        "nfs nfs nfs, 1, n1, START_FIRST"})
+    void anUpdateStopsFirstRatherThanLeaveTheOnlyContent(String responses, int perNode, String node,
+            UpdateConfig.Order order) {
+        Scenario web = surveyed(startOnN3(startFirstWithLimit(perNode)), responses).update("v2");
+
+        assertThat(web.rollout().getSlots(0).getOrder()).isEqualTo(order);
+        assertThat(settledPlacement(web.leaderChange())).isEqualTo("1@" + node);
+        assertThat(web.countRunning("v2")).isOne();
+    }
+
+    @Test
+    void aSurveyFromBeforeTheFirstStartDoesNotShowThatTheDirectoryIsEmpty() {
+        Scenario web = startOnN3(surveyed(startFirstWithLimit(1), "EMPTY EMPTY EMPTY"));
+
+        assertThat(settledPlacement(web.rotateSecret("s1"))).isEqualTo("1@n3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v2", "crash", "hang", "bad"})
+    void aRollbackOrAnotherUpdateAtAnyMomentStaysInPlace(String image) {
+        for (int steps = 0; steps < 16; steps++) {
+            Scenario web = surveyed(startOnN3(startFirstWithLimit(1)), "EMPTY EMPTY 5");
+            long good = web.service().getRevision();
+            web.update(image).runAgentSteps(steps / 2);
+
+            assertThat(settledPlacement(steps % 2 == 0 ? web.rollbackTo(good) : web.update("v3"))).isEqualTo("1@n3");
+            assertThat(web.countRunning(steps % 2 == 0 ? "v1" : "v3")).isOne();
+            assertThat(departureEvents(web)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void slotsThatAreUpdatedTogetherStayInPlaceWithinTheBudget(int perNode) {
+        Scenario web = surveyed(piledOnN3(startFirstWithLimit(perNode)), "EMPTY EMPTY 5").maxUnavailable(1)
+                .updatePolicy(policy -> policy.setParallelism(Share.newBuilder().setCount(2))).update("v2");
+
+        while (web.stepThroughUpdate()) {
+            assertThat(web.countRunning("v1") + web.countRunning("v2")).isPositive();
+        }
+
+        assertThat(settledPlacement(web)).isEqualTo("1@n3 2@n3");
+        assertThat(web.countRunning("v2")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReservationOrAHostPortAlsoKeepsAnUpdateInPlace(boolean hostPort) {
+        Scenario web = startFirstWithLimit(0);
+        for (String node : List.of("n1", "n2", "n3")) {
+            web.report(node, description -> description.setMemoryBytes(100));
+        }
+        web.update(spec -> {
+            if (hostPort) {
+                spec.addPortsBuilder().setProtocol(PortConfig.Protocol.TCP).setTargetPort(80).setPublishedPort(8080)
+                        .setMode(PortConfig.PublishMode.HOST);
+            } else {
+                spec.getResourcesBuilder().getReservationsBuilder().setMemoryBytes(60);
+            }
+            return spec;
+        });
+
+        assertThat(settledPlacement(surveyed(startOnN3(web), "EMPTY EMPTY 5").update("v2"))).isEqualTo("1@n3");
+        assertThat(web.countRunning("v2")).isOne();
+    }
+
+    @Test
+    void aDrainEndsAnUpdateInPlace() {
+        Scenario web = surveyed(startOnN3(startFirstWithLimit(1)), "EMPTY EMPTY 5").update("v2");
+
+        assertThat(settledPlacement(web.availability("n3", Node.Availability.DRAIN))).isEqualTo("1@n1");
+        assertThat(web.countRunning("v2")).isOne();
     }
 
     @Test

@@ -371,6 +371,18 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsTheMoveOfARepository() throws Exception {
+        try (InputStream in = resource("moving.backups")) {
+            VolumeBackups backups = VolumeBackups.parseFrom(in);
+
+            assertThat(backups.getRun().getReplacesLost()).isTrue();
+            assertThat(backups.getLocations(0).getMove().getTargetNodeId()).isEqualTo("n3");
+            assertThat(backups.getLocations(1).getMoveError()).isEqualTo("disk full");
+            assertThat(UnknownFields.findFirst("it", backups)).isEmpty();
+        }
+    }
+
+    @Test
     void readsTheTimeSinceWhichAnAgentIsConnected() throws Exception {
         try (InputStream in = resource("connected-since.description")) {
             assertThat(NodeDescription.parseFrom(in).getConnectedClockMillis()).isEqualTo(12_345);

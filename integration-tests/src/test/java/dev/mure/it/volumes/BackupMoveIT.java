@@ -95,6 +95,8 @@ class BackupMoveIT {
     }
 
     private void retireWhileTheLeaderDies(String node) {
+        run("node update --availability drain " + node);
+        assertThat(mure.run("explain", "--check", node).exitCode()).isEqualTo(1);
         ManagerNode leader = cluster.awaitLeader();
         RunningCli drain = start("node update --availability drain --move-volumes --wait " + node);
         CommandWaits.awaiting("the move has begun").until(() -> drain.output().contains("tasks have left"));
@@ -111,7 +113,7 @@ class BackupMoveIT {
         CliResult result = drain.await(TIMEOUT);
         result.succeeded();
         assertThat(result.err()).doesNotContain("still needed");
-        assertThat(run("explain " + node)).doesNotContain("only there");
+        run("explain --check " + node);
     }
 
     private List<String> snapshots() {

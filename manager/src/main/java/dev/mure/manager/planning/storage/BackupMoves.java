@@ -182,6 +182,9 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
             backups.setNodeId(move.getTargetNodeId());
         }
         location.clearMove().setNodeId(move.getTargetNodeId()).setRepositoryNumber(result.getRepositoryNumber());
+        if (location.hasNewest()) {
+            location.getNewestBuilder().setRepositoryNumber(result.getRepositoryNumber());
+        }
         backups.addLocations(original.setDeleteOrderId(move.getOperationId() + "-delete"));
     }
 }

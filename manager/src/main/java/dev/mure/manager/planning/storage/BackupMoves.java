@@ -1,7 +1,5 @@
 package dev.mure.manager.planning.storage;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import dev.mure.features.Feature;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;

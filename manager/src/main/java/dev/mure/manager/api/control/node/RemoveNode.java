@@ -5,7 +5,6 @@ import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.object.VolumeViews;
-import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.replication.leader.Decision;

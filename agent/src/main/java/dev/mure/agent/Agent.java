@@ -17,6 +17,7 @@ import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.images.Emulators;
+import dev.mure.agent.session.MachineState;
 import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
@@ -24,6 +25,7 @@ import dev.mure.agent.session.StatusOutbox;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
+import dev.mure.agent.storage.FormerNodesFile;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.StopRecords;
 import dev.mure.agent.task.SupervisionSettings;
@@ -56,6 +58,7 @@ import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
 import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.GenericResource;
+import dev.mure.v1.LeaveClusterRequest;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.NodeDescription;
 import io.grpc.ManagedChannel;
@@ -194,8 +197,9 @@ final class Agent {
                                 ConfirmationCall.send(channel, root);
                                 return root;
                             }), random);
-            SwarmLeaver leaver = new SwarmLeaver(tasks, stopped -> leave(calls, stopped),
-                    Thread.currentThread()::interrupt);
+            SwarmLeaver leaver = new SwarmLeaver(tasks, request -> leave(calls, request),
+                    Thread.currentThread()::interrupt, SwarmLeaver.HANDOVER_TIMEOUT);
+            tasks.predecessors().setDepartedNodes(new FormerNodesFile(stateDirectory).read());
             engine.awaitFirstPoll(ENGINE_TIMEOUT);
             images.start();
             disks.start(stateDirectory, engine::dataDirectories, tasks::onDiskHung);
@@ -305,6 +309,7 @@ final class Agent {
                 throw e;
             }
             savedLogs.deleteAll(); // First, so that the removal of the containers saves nothing.
+            recordDeparture();
             leaver.finish();
             networks.leave();
             pushedImages.deleteAll();
@@ -312,6 +317,19 @@ final class Agent {
             enrolment.deleteIdentity();
             cluster.update(_ -> ClusterRecord.NONE);
             log.info("This node left the swarm");
+            leaver.markLeft();
+        }
+    }
+
+    private void recordDeparture() {
+        try {
+            // A clone's volumes are outdated copies of its original's.
+            if (cluster.record().refusedAs(nodeId).isEmpty()) {
+                new FormerNodesFile(stateDirectory).add(nodeId);
+            }
+        } catch (IOException e) {
+            log.warn("Cannot record node id {}, which a later join needs to adopt the volumes: {}", nodeId,
+                    e.toString());
         }
     }
 
@@ -347,16 +365,16 @@ final class Agent {
         }
     }
 
-    private LeaveClusterResponse leave(ManagerCalls calls, boolean stopped) throws IOException {
+    private LeaveClusterResponse leave(ManagerCalls calls, LeaveClusterRequest request) throws IOException {
         if (!cluster.record().refusedAs(nodeId).isEmpty()) {
             throw new IOException("this machine is a clone, and would make its original leave");
         }
-        return calls.leave(stopped);
+        return calls.leave(request);
     }
 
     /** Has other nodes take over, for at most the timeout, if the agent is stopped because the machine shuts down. */
     void handOverIfShuttingDown(Duration timeout) throws InterruptedException {
-        if (timeout.isPositive() && handover.isPresent() && ShutdownHandover.isMachineStopping()) {
+        if (timeout.isPositive() && handover.isPresent() && MachineState.isStopping()) {
             handover.get().run(timeout);
         }
     }

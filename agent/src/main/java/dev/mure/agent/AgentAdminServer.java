@@ -43,11 +43,11 @@ final class AgentAdminServer implements AutoCloseable {
     interface LeaveHandler {
 
         /**
-         * Returns when the agent has left or is about to.
+         * Returns when the agent has left, or after a few seconds. Idempotent.
          *
          * @throws IOException with a one-line reason if the agent stays in the swarm
          */
-        void leave(boolean force) throws IOException, InterruptedException;
+        LeaveSwarmResponse leave(boolean force) throws IOException, InterruptedException;
     }
 
     private static final Logger log = LoggerFactory.getLogger(AgentAdminServer.class);
@@ -155,9 +155,7 @@ final class AgentAdminServer implements AutoCloseable {
             }
             try {
                 boolean force = LeaveSwarmRequest.parseFrom(Content.Source.asByteBuffer(request)).getForce();
-                leaveHandler.leave(force);
-                send(response, callback, 200, "application/proto",
-                        LeaveSwarmResponse.getDefaultInstance().toByteArray());
+                send(response, callback, 200, "application/proto", leaveHandler.leave(force).toByteArray());
             } catch (InvalidProtocolBufferException e) {
                 sendError(response, callback, 400, "invalid_argument", "the request can't be read");
             } catch (IOException e) {

@@ -4,6 +4,7 @@ import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.v1.Handover;
+import dev.mure.v1.LeaveClusterRequest;
 import dev.mure.v1.LeaveClusterResponse;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -49,12 +50,11 @@ final class ManagerCalls {
         }
     }
 
-    /** @param stopped true if the agent has stopped serving */
-    LeaveClusterResponse leave(boolean stopped) throws IOException {
+    LeaveClusterResponse leave(LeaveClusterRequest request) throws IOException {
         String lastError = "no manager is known";
         for (String manager : shuffled()) {
             try {
-                return LeaveCall.send(tls, manager, stopped);
+                return LeaveCall.send(tls, manager, request);
             } catch (IOException e) {
                 lastError = manager + " answers " + e.getMessage();
             }

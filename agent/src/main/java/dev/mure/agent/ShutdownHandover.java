@@ -1,12 +1,10 @@
 package dev.mure.agent;
 
-import dev.mure.node.CommandResult;
 import dev.mure.node.Deadline;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Handover;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,13 +17,12 @@ final class ShutdownHandover {
     private static final Logger log = LoggerFactory.getLogger(ShutdownHandover.class);
 
     /** Load balancers need a few failed health checks to take the node out. */
-    private static final Duration HEALTH_CHECK_DELAY = Duration.ofSeconds(10);
+    static final Duration HEALTH_CHECK_DELAY = Duration.ofSeconds(10);
     /** Allows for the election of another leader. */
     private static final Duration MANAGER_TIMEOUT = Duration.ofSeconds(5);
     /** A node that has no session cannot report its shutdown. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-    private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofSeconds(3);
 
     /** Gets the state of the handover from the leader. */
     @FunctionalInterface
@@ -38,17 +35,6 @@ final class ShutdownHandover {
 
     ShutdownHandover(Managers managers) {
         this.managers = managers;
-    }
-
-    /** True if systemd is stopping the whole machine, and not just this service. */
-    static boolean isMachineStopping() throws InterruptedException {
-        try {
-            return CommandResult.run(new ProcessBuilder("systemctl", "is-system-running"), "", SYSTEMCTL_TIMEOUT)
-                    .output().strip().equals("stopping");
-        } catch (IOException | TimeoutException e) {
-            log.debug("Cannot determine whether the machine is shutting down", e);
-            return false;
-        }
     }
 
     /** True once the node's description must report the shutdown. */
@@ -79,8 +65,7 @@ final class ShutdownHandover {
                 state = poll();
             }
             Deadline unhealthy = Deadline.after(HEALTH_CHECK_DELAY);
-            while (state.getStarted() && state.getPossible()
-                    && (state.getRemainingTasks() > 0 || (state.getServesDomains() && !unhealthy.isExpired()))) {
+            while (isPending(state, unhealthy)) {
                 state = poll();
             }
             log.info("Handover finished; movable tasks that remain: {}", state.getRemainingTasks());
@@ -89,6 +74,16 @@ final class ShutdownHandover {
         } catch (InterruptedException e) {
             log.debug("Handover timed out");
         }
+    }
+
+    /**
+     * True while the handover is worth waiting for.
+     *
+     * @param unhealthy the time by which load balancers have noticed
+     */
+    static boolean isPending(Handover state, Deadline unhealthy) {
+        return state.getStarted() && state.getPossible()
+                && (state.getRemainingTasks() > 0 || (state.getServesDomains() && !unhealthy.isExpired()));
     }
 
     private Handover poll() throws IOException, InterruptedException {

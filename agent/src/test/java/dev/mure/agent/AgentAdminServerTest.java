@@ -3,6 +3,7 @@ package dev.mure.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.node.DataDirectory;
+import dev.mure.v1.LeaveSwarmResponse;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -32,7 +33,8 @@ class AgentAdminServerTest {
 
     @Test
     void reportsThatTheManagerIsNotRunningOnAManagerNode() throws Exception {
-        try (AgentAdminServer server = new AgentAdminServer(DataDirectory.open(directory), _ -> {})) {
+        try (AgentAdminServer server =
+                new AgentAdminServer(DataDirectory.open(directory), _ -> LeaveSwarmResponse.getDefaultInstance())) {
             server.start();
             assertThat(send(LIST)).startsWith("HTTP/1.1 400").contains("This node is not a swarm manager.");
             Files.createFile(directory.resolve(DataDirectory.MANAGER_IDENTITY));
@@ -56,6 +58,7 @@ class AgentAdminServerTest {
         AgentAdminServer server = new AgentAdminServer(DataDirectory.open(directory), _ -> {
             requested.countDown();
             left.await();
+            return LeaveSwarmResponse.getDefaultInstance();
         });
         server.start();
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("agent.sock"));

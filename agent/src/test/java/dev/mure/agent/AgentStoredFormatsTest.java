@@ -12,6 +12,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
+import dev.mure.agent.storage.FormerNodesFile;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.SavedLog;
@@ -71,6 +72,14 @@ public class AgentStoredFormatsTest {
             assertThat(runtime.access().identifyLog(new ContainerRef(task, task))).map(SavedLog::getServiceId)
                     .contains("ssqbbq0ftm1e9zc1lrke3ifqb");
         }
+    }
+
+    @Test
+    void readsTheFormerNodes() throws Exception {
+        try (InputStream in = AgentStoredFormatsTest.class.getResourceAsStream("/stored/former-nodes")) {
+            Files.copy(Objects.requireNonNull(in), directory.resolve("former-nodes"));
+        }
+        assertThat(new FormerNodesFile(directory).read()).containsExactly("jm8m4uvbmdkbjma10pr1m9is0", NODE);
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.mure.node.NodeAddress;
 import dev.mure.node.StandbyFile;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.JoinTokenOption;
+import dev.mure.v1.Node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,6 +110,14 @@ final class ManagerCommand implements Callable<Integer> {
     private Optional<Path> tokenFile =
             Optional.empty();
 
+    @Option(names = "--availability", paramLabel = "STATE",
+            description = "With --join: availability of the new node: active (default), pause or drain.")
+    private String availability = "";
+
+    /** Only for 'mure swarm leave', which knows that the node's agent has never started. */
+    @Option(names = "--abandon-join", hidden = true, description = "Undoes an unfinished join, and exits.")
+    private boolean abandonJoin;
+
     @Option(names = "--autolock",
             description = "With --init: managers must be unlocked after each start, with a key that is printed now and by"
                     + " 'mure swarm unlock-key'.")
@@ -158,9 +167,24 @@ final class ManagerCommand implements Callable<Integer> {
                 join,
                 token(),
                 autolock,
-                unlockKey());
+                unlockKey(),
+                availability());
         options.validate();
+        if (abandonJoin) {
+            AbandonedJoin.undo(options, System.err);
+            return 0;
+        }
         return new ManagerProcess(options, merged).run();
+    }
+
+    private Node.Availability availability() throws UsageException {
+        return switch (availability) {
+            case "" -> Node.Availability.AVAILABILITY_UNSPECIFIED;
+            case "active" -> Node.Availability.ACTIVE;
+            case "pause" -> Node.Availability.PAUSE;
+            case "drain" -> Node.Availability.DRAIN;
+            default -> throw new UsageException("--availability " + availability + " must be active, pause or drain");
+        };
     }
 
     /** Merges this command line's options with those of the last start, which serve as defaults. */

@@ -32,6 +32,7 @@ import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ClusterTrust;
 import dev.mure.v1.DescribeClusterResponse;
 import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Node;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -77,7 +78,7 @@ class ExpiredManagerCertificatesTest {
                     FreePorts.next(),
                     Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, false,
                     List.of(),
-                    Optional.empty(), false, Optional.empty());
+                    Optional.empty(), false, Optional.empty(), Node.Availability.AVAILABILITY_UNSPECIFIED);
             if (members.isEmpty()) {
                 String clusterId = RandomId.next(random);
                 ManagerEnrolment.Enrolled bootstrapped =

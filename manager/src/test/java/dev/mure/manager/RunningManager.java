@@ -17,6 +17,7 @@ import dev.mure.node.RandomId;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.v1.Node;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +61,7 @@ final class RunningManager {
                 raftPort, Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, true,
                 List.of(),
                 Optional.empty(), false,
-                Optional.empty());
+                Optional.empty(), Node.Availability.AVAILABILITY_UNSPECIFIED);
         RaftMember member = RaftBootstrap.initialise(
                 RaftSettings.of(directory.path(), LOOPBACK, raftPort, options.raftAddress()),
                 new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER)), certificate -> false),

@@ -32,6 +32,7 @@ public final class PredecessorContainers implements AutoCloseable {
     private volatile boolean scanned;
     private volatile List<NeighbourContainer> containers = List.of();
     private volatile List<String> volumes = List.of();
+    private volatile List<String> departedNodeIds = List.of();
     private final Thread cleanupThread =
             Thread.ofVirtual().name("former-nodes").unstarted(new RestartingLoop(this::remove, log::error));
     private volatile List<NeighbourContainer> toRemove = List.of();
@@ -54,21 +55,30 @@ public final class PredecessorContainers implements AutoCloseable {
         return cleanedUp;
     }
 
+    /** Sets the nodes that have left from this host, which are reported without containers. Call it before the scan. */
+    public void setDepartedNodes(List<String> nodeIds) {
+        departedNodeIds = List.copyOf(nodeIds);
+    }
+
     /** Scans the host, once, for containers of other nodes. */
     void scan(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
         if (!cleanedUp && !scanned) {
             containers = runtime.listNeighbours(scope);
-            volumes = containers.isEmpty() ? List.of() : runtime.listVolumes();
+            volumes = containers.isEmpty() && departedNodeIds.isEmpty() ? List.of() : runtime.listVolumes();
             scanned = true;
         }
     }
 
     /** Returns the other nodes to report to the managers; empty once the cleanup is done. */
     public List<Neighbour> neighbours() {
-        Map<String, List<NeighbourContainer>> byNode = cleanedUp
-                ? Map.of()
-                : containers.stream().collect(Collectors.groupingBy(NeighbourContainer::nodeId, TreeMap::new,
-                        Collectors.toList()));
+        if (cleanedUp || !scanned) {
+            return List.of();
+        }
+        Map<String, List<NeighbourContainer>> byNode = containers.stream()
+                .collect(Collectors.groupingBy(NeighbourContainer::nodeId, TreeMap::new, Collectors.toList()));
+        for (String nodeId : departedNodeIds) {
+            byNode.putIfAbsent(nodeId, List.of());
+        }
         return byNode.entrySet().stream()
                 .map(node -> Neighbour.newBuilder()
                         .setNodeId(node.getKey())

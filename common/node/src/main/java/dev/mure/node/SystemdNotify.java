@@ -22,6 +22,8 @@ public final class SystemdNotify {
     private static final int MSG_NOSIGNAL = 0x4000;
     private static final int FAMILY_BYTES = 2;
 
+    private static volatile boolean ready;
+
     private SystemdNotify() {}
 
     /**
@@ -32,7 +34,20 @@ public final class SystemdNotify {
     public static void notifyReady() throws IOException {
         String socket = System.getenv("NOTIFY_SOCKET");
         if (socket != null) {
-            send(socket, "READY=1");
+            ready = true;
+            send(socket, "READY=1\nSTATUS=");
+        }
+    }
+
+    /** Reports what a starting service waits for. {@code systemctl status} and {@code mure swarm join} show it. */
+    public static void notifyWaiting(String subject) {
+        String socket = System.getenv("NOTIFY_SOCKET");
+        if (socket != null && !ready) {
+            try {
+                send(socket, "STATUS=waiting for " + subject.replaceAll("\\R", " "));
+            } catch (IOException e) {
+                // The log has the same information.
+            }
         }
     }
 

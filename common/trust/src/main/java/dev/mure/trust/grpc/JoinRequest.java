@@ -3,6 +3,7 @@ package dev.mure.trust.grpc;
 import com.google.protobuf.ByteString;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
+import dev.mure.node.SystemdNotify;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.JoinToken;
@@ -15,6 +16,7 @@ import dev.mure.v1.CertificateRole;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.IssueCertificateRequest;
 import dev.mure.v1.IssueCertificateResponse;
+import dev.mure.v1.Node;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -38,10 +40,11 @@ import org.slf4j.LoggerFactory;
  *
  * @param minRole the minimum role required; empty for whichever role the token grants
  * @param managers HOST:PORT addresses
+ * @param availability the availability of the new node; unspecified for the default
  */
 public record JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> minRole,
         JoinToken token,
-        List<String> managers) {
+        List<String> managers, Node.Availability availability) {
 
     private static final Logger log = LoggerFactory.getLogger(JoinRequest.class);
 
@@ -51,6 +54,12 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
 
     public JoinRequest {
         managers = List.copyOf(managers);
+    }
+
+    /** Creates a request for the default availability. */
+    public JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> minRole,
+            JoinToken token, List<String> managers) {
+        this(directory, nodeId, nodeName, minRole, token, managers, Node.Availability.AVAILABILITY_UNSPECIFIED);
     }
 
     /**
@@ -117,6 +126,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         SslContext tls = stored.filter(_ -> unusable.isEmpty())
                 .map(credentials -> GrpcTls.client(new NodeTls(credentials)))
                 .orElseGet(() -> GrpcTls.joiningClient(token));
+        SystemdNotify.notifyWaiting("a certificate from " + String.join(" or ", managers));
         Deadline nextWarning = Deadline.after(WARNING_INTERVAL);
         while (true) {
             StringJoiner failures = new StringJoiner("; ");
@@ -135,6 +145,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
             }
             if (nextWarning.isExpired()) {
                 log.warn("Still requesting a certificate: {}", failures);
+                SystemdNotify.notifyWaiting("a certificate: " + failures);
                 nextWarning = Deadline.after(WARNING_INTERVAL);
             }
             Thread.sleep(RETRY_DELAY);
@@ -155,10 +166,15 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                                 .setToken(token.text())
                                 .setNodeId(nodeId)
                                 .setNodeName(nodeName)
+                                .setAvailability(availability)
                                 .setCertificateRequest(ByteString.copyFrom(request))
                                 .setRole(minRole.map(JoinRequest::toProto)
                                         .orElse(CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED))
                                 .build());
+                if (issued.getAvailability() != availability && availability != Node.Availability.ACTIVE) {
+                    throw Status.UNIMPLEMENTED.withDescription("--availability needs a newer version on the leader")
+                            .asRuntimeException();
+                }
                 response.set(issued);
                 return CertificateEnroller.IssuedCertificate.parse(issued.getCertificate().toByteArray(),
                         issued.getRootCertificate().toByteArray(), issued.getOutgoingRootCertificate().toByteArray(),

@@ -22,14 +22,14 @@ public final class LeaveCall {
      * Makes the call once, without retries.
      *
      * @param manager HOST:PORT
-     * @param agentStopped true if the agent has stopped serving
      */
-    public static LeaveClusterResponse send(SslContext tls, String manager, boolean agentStopped) throws IOException {
+    public static LeaveClusterResponse send(SslContext tls, String manager, LeaveClusterRequest request)
+            throws IOException {
         ManagedChannel channel = ManagerConnection.channelBuilder(manager, tls).build();
         try {
             return EnrolmentGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .leaveCluster(LeaveClusterRequest.newBuilder().setEnded(agentStopped).build());
+                    .leaveCluster(request);
         } catch (StatusRuntimeException e) {
             throw new IOException(TrustFailureReason.find(e).orElseGet(e::getMessage), e);
         } finally {

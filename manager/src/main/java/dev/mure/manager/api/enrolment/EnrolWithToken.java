@@ -22,6 +22,8 @@ import dev.mure.v1.IssueCertificateResponse;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeEnrolment;
+import dev.mure.v1.PutNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -61,21 +63,41 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !requestsManagerRole(),
                 "the join token is for workers: get another with 'mure swarm join-token manager'");
         NodeEnrolment enrolment = EnrolmentResult.updatedEnrolment(existing, role, digest);
-        List<Mutation> mutations = existing.filter(node -> node.getEnrolment().equals(enrolment)).isPresent()
-                ? List.of()
-                : List.of(Mutation.newBuilder()
-                        .setEnrolNode(EnrolNode.newBuilder()
-                                .setNodeId(request.getNodeId())
-                                .setName(request.getNodeName())
-                                .setEnrolment(enrolment))
-                        .build());
+        List<Mutation> mutations = new ArrayList<>(setAvailability(existing.orElseGet(Node::getDefaultInstance)));
+        if (existing.filter(node -> node.getEnrolment().equals(enrolment)).isEmpty()) {
+            mutations.add(Mutation.newBuilder()
+                    .setEnrolNode(EnrolNode.newBuilder()
+                            .setNodeId(request.getNodeId())
+                            .setName(request.getNodeName())
+                            .setEnrolment(enrolment))
+                    .build());
+        }
         return new DecisionResult<>(mutations, Optional.empty(),
                 new EnrolmentResult(new NodeIdentity(request.getNodeId(), role, authority.clusterId()), authority,
                         IssueCertificateResponse.newBuilder()
                                 .setClusterId(authority.clusterId())
+                                .setAvailability(request.getAvailability())
                                 .setClusterEpoch(authority.cluster().getEpoch())
                                 .setIndex(NextState.index(pending, mutations))
                                 .build()));
+    }
+
+    /** Once a node's agent has connected, only an operator changes its availability. */
+    private List<Mutation> setAvailability(Node node) throws RejectedException {
+        Node.Availability availability = request.getAvailability();
+        RequestChecks.require(availability != Node.Availability.UNRECOGNIZED,
+                "availability: unknown value: use ACTIVE, PAUSE or DRAIN");
+        if (availability == Node.Availability.AVAILABILITY_UNSPECIFIED || availability == node.getAvailability()
+                || node.hasSession() || node.getLeaving()) {
+            return List.of();
+        }
+        return List.of(Mutation.newBuilder()
+                .setPutNode(PutNode.newBuilder()
+                        .setId(request.getNodeId())
+                        .setName(request.getNodeName())
+                        .setAvailability(availability)
+                        .addAllLabels(node.getLabelsList()))
+                .build());
     }
 
     private boolean requestsManagerRole() {

@@ -132,7 +132,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
                         "node " + manager.get().getName()
                                 + " is also a manager: make its manager leave, and the agent leaves with it");
             }
-            return new LeaveCluster(nodeId, request.getEnded()).decide(pending, now);
+            return new LeaveCluster(nodeId, request).decide(pending, now);
         }, LeaderForwarding.timeLeft()));
     }
 

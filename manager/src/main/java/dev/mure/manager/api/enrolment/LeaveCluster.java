@@ -1,28 +1,32 @@
 package dev.mure.manager.api.enrolment;
 
+import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.task.Handovers;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.LeaveClusterRequest;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.PutNode;
 import dev.mure.v1.SetNodeState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Handles an agent leaving the cluster. The first request only marks the node as leaving: the planners replace its
- * tasks, which are asked to stop. Once the agent and all of its tasks have stopped, the node is marked down
- * immediately, because nothing runs there and the grace period is unnecessary.
- *
- * @param agentStopped true if the agent has stopped serving
+ * Handles an agent leaving the cluster, in three steps. First the node is paused, and hands its tasks over as before a
+ * shutdown. When the agent stops waiting for that, the node is drained, and the planners stop and replace all remaining
+ * tasks. Once the agent and its tasks have stopped, the node is marked down immediately, because nothing runs there and
+ * the grace period is unnecessary.
  */
-public record LeaveCluster(String nodeId, boolean agentStopped) implements Decision<LeaveClusterResponse> {
+public record LeaveCluster(String nodeId, LeaveClusterRequest request) implements Decision<LeaveClusterResponse> {
 
     @Override
     public DecisionResult<LeaveClusterResponse> decide(ClusterState pending, long nowMillis) {
@@ -34,13 +38,41 @@ public record LeaveCluster(String nodeId, boolean agentStopped) implements Decis
         int activeTasks =
                 (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).count();
         List<Mutation> mutations = new ArrayList<>();
-        if (!node.getLeaving()) {
+        if (request.getEnded() && !node.hasSession() && !node.hasManager()) {
+            mutations.addAll(NodeRemoval.of(pending, node, false));
+        } else if (request.getHandOver()) {
+            mutations.addAll(start(pending, node));
+        } else if (!node.getLeaving() || node.getAvailability() != Node.Availability.DRAIN) {
             mutations.add(Mutation.newBuilder().setLeaveNode(nodeId).build());
-        } else if (agentStopped && activeTasks == 0 && !node.hasManager()) {
+        } else if (request.getEnded() && activeTasks == 0 && !node.hasManager()) {
             markDown(node, mutations);
         }
-        return new DecisionResult<>(mutations, Optional.empty(),
-                LeaveClusterResponse.newBuilder().setTasks(activeTasks).setManaged(node.hasManager()).build());
+        LeaveClusterResponse.Builder response =
+                LeaveClusterResponse.newBuilder().setTasks(activeTasks).setManaged(node.hasManager());
+        if (request.getHandOver()) {
+            response.setHandover(Handovers.of(pending, node)).addAllWarnings(StrandedData.warnings(pending, nodeId));
+        }
+        return new DecisionResult<>(mutations, Optional.empty(), response.build());
+    }
+
+    /** Returns the mutations that mark the node as leaving, with a handover if one can help. */
+    public static List<Mutation> start(ClusterState state, Node node) {
+        if (node.getLeaving()) {
+            return List.of();
+        }
+        Mutation leave = Mutation.newBuilder().setLeaveNode(node.getId()).build();
+        boolean drained = NodeConditions.isDraining(node)
+                && state.tasksOnNode(node.getId()).stream().allMatch(TaskStates::isTerminal);
+        if (drained || node.getState() != NodeState.NODE_STATE_READY || !Handovers.of(state, node).getPossible()) {
+            return List.of(leave);
+        }
+        return List.of(leave, Mutation.newBuilder()
+                .setPutNode(PutNode.newBuilder()
+                        .setId(node.getId())
+                        .setName(node.getName())
+                        .setAvailability(Node.Availability.PAUSE)
+                        .addAllLabels(node.getLabelsList()))
+                .build());
     }
 
     private static void markDown(Node node, List<Mutation> mutations) {

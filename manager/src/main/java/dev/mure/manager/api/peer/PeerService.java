@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.control.node.Demotion;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
+import dev.mure.manager.api.enrolment.LeaveCluster;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.api.forwarding.ReadIndex;
 import dev.mure.manager.operations.RequestChecks;
@@ -157,7 +158,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
             List<Mutation> mutations = new ArrayList<>();
             if (leaving.get().hasSession()) {
                 mutations.addAll(Demotion.of(leaving.get()));
-                mutations.add(Mutation.newBuilder().setLeaveNode(request.getNodeId()).build());
+                mutations.addAll(LeaveCluster.start(pending, leaving.get()));
             } else {
                 mutations.add(Mutation.newBuilder().setForgetNode(request.getNodeId()).build());
             }

@@ -9,6 +9,7 @@ import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.node.Deadline;
+import dev.mure.node.SystemdNotify;
 import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ClusterEncryption;
 import dev.mure.v1.DescribeClusterRequest;
@@ -47,7 +48,8 @@ public final class JoinableCluster {
 
     /** Requests the cluster's description, retrying until a manager responds or the timeout elapses. */
     public DescribeClusterResponse describe(Duration timeout) throws StartupException, InterruptedException {
-        return callWithRetry("querying the cluster", timeout, new CompletableFuture<>(),
+        return callWithRetry("querying the cluster", "a manager at " + String.join(" or ", addresses), timeout,
+                new CompletableFuture<>(),
                 stub -> stub.describeCluster(DescribeClusterRequest.getDefaultInstance()));
     }
 
@@ -62,7 +64,9 @@ public final class JoinableCluster {
             CompletableFuture<FatalReason> fatalError)
             throws StartupException, InterruptedException {
         GetDataKeysRequest keysRequest = GetDataKeysRequest.newBuilder().setClusterId(request.getClusterId()).build();
-        callWithRetry("requesting admission", timeout, fatalError, stub -> {
+        String awaited =
+                "admission as a manager, for which the leader must reach " + request.getRole().getRaftAddress();
+        callWithRetry("requesting admission", awaited, timeout, fatalError, stub -> {
             Optional<GetDataKeysResponse> response = fetchDataKeys(stub, keysRequest);
             if (response.isPresent()) {
                 storeDataKeys(response.get(), keys);
@@ -95,9 +99,11 @@ public final class JoinableCluster {
         R run(PeerGrpc.PeerBlockingStub stub) throws IOException;
     }
 
-    private <R> R callWithRetry(String action, Duration timeout, CompletableFuture<FatalReason> fatalError,
+    private <R> R callWithRetry(String action, String awaited, Duration timeout,
+            CompletableFuture<FatalReason> fatalError,
             Attempt<R> attempt) throws StartupException, InterruptedException {
         Deadline deadline = Deadline.after(timeout);
+        SystemdNotify.notifyWaiting(awaited);
         Deadline nextWarning = Deadline.after(WARN_INTERVAL);
         while (true) {
             StringJoiner failures = new StringJoiner("; ");
@@ -126,6 +132,7 @@ public final class JoinableCluster {
             }
             if (nextWarning.isExpired()) {
                 log.warn("Still {}: {}", action, failures);
+                SystemdNotify.notifyWaiting(awaited + ": " + failures);
                 nextWarning = Deadline.after(WARN_INTERVAL);
             }
             Thread.sleep(RETRY_DELAY);

@@ -161,7 +161,7 @@ public final class ManagerEnrolment {
             throws StartupException, IOException, InterruptedException {
         try {
             return new JoinRequest(directory, nodeId, options.name(), Optional.of(NodeRole.MANAGER), token,
-                    options.join())
+                    options.join(), options.availability())
                     .join(timeout).credentials();
         } catch (EnrolmentRejectedException e) {
             throw new StartupException(Statuses.message(e));

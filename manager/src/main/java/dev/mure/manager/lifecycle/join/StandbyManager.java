@@ -186,7 +186,7 @@ public final class StandbyManager {
         if (credentialFile.read().isEmpty() && options.token().isPresent()) {
             try {
                 return new JoinRequest(directory, nodeId, options.name(), Optional.empty(), options.token().get(),
-                        managers)
+                        managers, options.availability())
                         .join(JOIN_TIMEOUT).credentials();
             } catch (EnrolmentRejectedException e) {
                 throw new StartupException(Statuses.message(e));

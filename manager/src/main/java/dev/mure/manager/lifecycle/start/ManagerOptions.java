@@ -6,6 +6,7 @@ import dev.mure.node.ManagerSocket;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.ServerNames;
+import dev.mure.v1.Node;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -28,13 +29,14 @@ import java.util.stream.Stream;
  * @param token the join token, if one was given
  * @param autolock for a new cluster: its managers must be unlocked after every start
  * @param unlockKey the key that unlocks this manager, if one was given
+ * @param availability the availability with which the node joins; unspecified for the default
  */
 public record ManagerOptions(Path dataDir, String name, Optional<String> listen, String advertise, int grpcPort,
         int raftPort,
         Optional<Integer> httpPort, List<String> certificateNames, Optional<Path> socket, Optional<String> socketGroup,
         int electionTimeoutMillis,
         int snapshotEntries, boolean standby, boolean init, List<String> join, Optional<JoinToken> token,
-        boolean autolock, Optional<UnlockKey> unlockKey) {
+        boolean autolock, Optional<UnlockKey> unlockKey, Node.Availability availability) {
 
     private static final int MIN_ELECTION_TIMEOUT_MILLIS = 50;
     private static final int MAX_ELECTION_TIMEOUT_MILLIS = 60_000;
@@ -123,6 +125,10 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         }
         if (init && !join.isEmpty()) {
             throw new UsageException("--init creates a new cluster and --join joins an existing one: use only one");
+        }
+        if (availability != Node.Availability.AVAILABILITY_UNSPECIFIED && join.isEmpty()) {
+            throw new UsageException("--availability is for a new node and requires --join: 'mure node update'"
+                    + " changes it later");
         }
         if (autolock && !init) {
             throw new UsageException("--autolock is for a new cluster and requires --init: 'mure swarm update"

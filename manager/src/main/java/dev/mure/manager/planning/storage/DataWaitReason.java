@@ -67,7 +67,8 @@ public final class DataWaitReason {
     private String adviseOnNode(Task task, String nodeId, Map<String, SortedSet<String>> nodesByVolume) {
         Optional<Node> node = state.node(nodeId).filter(existing -> !existing.getLeaving());
         if (node.isEmpty()) {
-            return adviseOnLoss(nodesByVolume);
+            return (state.node(nodeId).isPresent() ? "; join that machine again to keep the data" : "")
+                    + adviseOnLoss(nodesByVolume);
         }
         NodeUnavailability.Kind kind = NodeUnavailability.of(node.get()).orElseThrow().kind();
         if (kind != NodeUnavailability.Kind.DRAINED && kind != NodeUnavailability.Kind.PAUSED) {

@@ -1,9 +1,11 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.node.HeldNodes;
+import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.BindRecord;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Neighbour;
@@ -11,6 +13,9 @@ import dev.mure.v1.NeighbourVolume;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OrphanTask;
+import dev.mure.v1.PathDeparture;
+import dev.mure.v1.PathUse;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
@@ -22,13 +27,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Handles a reinstalled host that joins as a new node. The new node inherits what its predecessor left on the host: the
- * containers are terminated before any task starts, and the volumes are adopted. Active nodes that merely share a host
- * are not affected.
+ * Handles a host that joins as a new node after it was reinstalled or has left. The new node inherits what its
+ * predecessor left on the host: the containers are terminated before any task starts, and the volumes are adopted.
+ * Active nodes that merely share a host are not affected.
  */
 public final class PredecessorNodes {
 
@@ -82,7 +88,13 @@ public final class PredecessorNodes {
                     .forEach(task -> mutations.add(orphan(task, newNodeId)));
         }
         Set<String> volumesOnHost = new TreeSet<>(volumes);
+        MoveFence moves = new MoveFence(state);
         for (String name : volumesOnHost) {
+            // A restore takes the slots from the former node when it finishes. They must not start on the old data.
+            if (moves.moveOf(name).filter(move -> move.getSourceLost() && gone.containsKey(move.getSourceNodeId()))
+                    .isPresent()) {
+                continue;
+            }
             Set<SlotKey> users = gone.values()
                     .stream()
                     .flatMap(neighbour -> neighbour.getVolumesList().stream())
@@ -95,7 +107,30 @@ public final class PredecessorNodes {
                     .filter(volume -> !recorded.equals(Optional.of(volume)))
                     .ifPresent(volume -> mutations.add(Mutation.newBuilder().setPutObject(volume).build()));
         }
+        if (!gone.isEmpty()) {
+            transferDirectories(state, id -> gone.containsKey(id) ? newNodeId : id, mutations);
+        }
         return mutations;
+    }
+
+    /** Lets the records of bind mounts name the new node, because the directories are still on its host. */
+    private static void transferDirectories(ClusterState state, UnaryOperator<String> newId, List<Mutation> mutations) {
+        for (Service service : state.services()) {
+            BindRecord before = BindRecords.of(state, service.getId());
+            BindRecord.Builder record = before.toBuilder();
+            for (PathUse.Builder use : record.getUsesBuilderList()) {
+                use.setNodeId(newId.apply(use.getNodeId()));
+            }
+            for (PathDeparture.Builder departure : record.getDeparturesBuilderList()) {
+                departure.setFromNodeId(newId.apply(departure.getFromNodeId()))
+                        .setToNodeId(newId.apply(departure.getToNodeId()));
+            }
+            if (!record.build().equals(before)) {
+                for (Revision revision : BindRecords.store(state, service.getId(), record.build())) {
+                    mutations.add(Mutation.newBuilder().setPutRevision(revision).build());
+                }
+            }
+        }
     }
 
     private static Mutation orphan(Task task, String newNodeId) {
@@ -151,6 +186,8 @@ public final class PredecessorNodes {
                         users.stream().filter(user -> !recorded.contains(user)))))
                 .addAllStartingSlots(VolumeRecords.sorted(
                         merged.stream().flatMap(holder -> holder.getStartingSlotsList().stream())))
+                .addAllReleasedSlots(VolumeRecords.sorted(
+                        merged.stream().flatMap(holder -> holder.getReleasedSlotsList().stream())))
                 .setDeleting(merged.stream().anyMatch(VolumeHolder::getDeleting))
                 .setGeneration(merged.stream().mapToLong(VolumeHolder::getGeneration).max().orElse(0))
                 .build();

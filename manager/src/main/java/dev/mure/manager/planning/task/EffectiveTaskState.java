@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.task;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Node;
@@ -29,12 +30,13 @@ public final class EffectiveTaskState {
     }
 
     /**
-     * True if the task's node is leaving the cluster and is about to stop it. The task still runs, but is not counted
-     * on.
+     * True if the task's node is leaving the cluster and, its handover being over, is about to stop it. The task still
+     * runs, but is not counted on.
      */
     public static boolean isOnLeavingNode(ClusterState state, Task task) {
         return !isUnassigned(task) && !TaskStates.isTerminal(task)
-                && state.node(task.getNodeId()).filter(Node::getLeaving).isPresent();
+                && state.node(task.getNodeId())
+                        .filter(node -> node.getLeaving() && !NodeConditions.isHandingOverToLeave(node)).isPresent();
     }
 
     /** True if the task is observed running on a node that is not down. */

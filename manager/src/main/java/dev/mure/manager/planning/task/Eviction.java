@@ -44,10 +44,13 @@ public final class Eviction {
 
     /**
      * True if the task leaves a machine that shuts down. Any other task would only be down for longer: it cannot run
-     * elsewhere, or would leave its data or its work behind.
+     * elsewhere, or would leave its data or its work behind. A node that leaves the cluster does not return, so data
+     * is no reason to stay there.
      */
     public static boolean isMovable(ClusterState state, Task task) {
-        return task.getOnlyNodeId().isEmpty() && !PersistentData.isUsedBy(state, task)
+        return task.getOnlyNodeId().isEmpty()
+                && (!PersistentData.isUsedBy(state, task)
+                        || state.node(task.getNodeId()).filter(Node::getLeaving).isPresent())
                 && state.service(task.getServiceId()).filter(service -> service.hasReplicated() && !service.hasJob())
                         .isPresent();
     }

@@ -10,7 +10,7 @@ import dev.mure.v1.Task;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Determines what the agent of a machine that shuts down has to wait for. */
+/** Determines what the agent of a machine that shuts down, or leaves the cluster, has to wait for. */
 public final class Handovers {
 
     private Handovers() {}

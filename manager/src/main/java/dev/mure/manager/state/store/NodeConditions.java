@@ -2,6 +2,7 @@ package dev.mure.manager.state.store;
 
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import java.util.List;
 
 /** Reads what agents report about their machines. */
@@ -9,9 +10,15 @@ public final class NodeConditions {
 
     private NodeConditions() {}
 
-    /** True from when the node's machine starts to shut down until its next agent connects. */
+    /** True from when the node's machine starts to shut down until its next agent connects, and in a leave's handover. */
     public static boolean isShuttingDown(Node node) {
-        return node.getDescription().getShuttingDown();
+        return node.getDescription().getShuttingDown() || isHandingOverToLeave(node);
+    }
+
+    /** True in the first phase of a leave, in which the node is only paused, and its tasks serve until they have moved. */
+    public static boolean isHandingOverToLeave(Node node) {
+        return node.getLeaving() && node.getAvailability() == Node.Availability.PAUSE
+                && node.getState() != NodeState.NODE_STATE_DOWN;
     }
 
     /** True if a user has set the node active, and its machine is not shutting down. */

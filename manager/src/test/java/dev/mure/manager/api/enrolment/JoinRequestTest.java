@@ -25,6 +25,7 @@ import dev.mure.trust.grpc.RejoinRequest;
 import dev.mure.trust.grpc.RenewalCall;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
 import dev.mure.v1.NodeEnrolment;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -78,6 +79,14 @@ class JoinRequestTest {
         assertThat(joined.index()).isEqualTo(leader.state.current().index());
         assertThat(new CredentialFile(directory).read()).contains(joined.credentials());
         assertThat(join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials()).isEqualTo(joined.credentials());
+        assertThat(leader.state.current().index()).isEqualTo(joined.index());
+    }
+
+    @Test
+    void aNodeHasItsAvailabilityFromTheStart() throws Exception {
+        JoinResult joined = new JoinRequest(directory, NODE, "host", Optional.empty(), token(NodeRole.WORKER),
+                List.of(follower.address()), Node.Availability.DRAIN).join(TIMEOUT);
+        assertThat(leader.state.current().node(NODE)).map(Node::getAvailability).contains(Node.Availability.DRAIN);
         assertThat(leader.state.current().index()).isEqualTo(joined.index());
     }
 

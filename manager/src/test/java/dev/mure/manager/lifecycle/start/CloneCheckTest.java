@@ -11,6 +11,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.v1.Node;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import java.net.InetAddress;
@@ -38,7 +39,7 @@ class CloneCheckTest {
     private final ManagerOptions options = new ManagerOptions(Path.of("data"), "m1", Optional.empty(), LOOPBACK, port,
             1,
             Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, false, List.of(),
-            Optional.empty(), false, Optional.empty());
+            Optional.empty(), false, Optional.empty(), Node.Availability.AVAILABILITY_UNSPECIFIED);
 
     @Test
     void failsOnlyIfTheServerIsTheSameNode() throws Exception {

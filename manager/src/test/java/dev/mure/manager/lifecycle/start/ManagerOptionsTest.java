@@ -3,6 +3,7 @@ package dev.mure.manager.lifecycle.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.v1.Node;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +38,6 @@ class ManagerOptionsTest {
         return new ManagerOptions(Path.of("unused"), "m1", listen, advertise, 7370, 7371, Optional.empty(),
                 List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, true, List.of(), Optional.empty(),
                 false,
-                Optional.empty());
+                Optional.empty(), Node.Availability.AVAILABILITY_UNSPECIFIED);
     }
 }

@@ -358,6 +358,7 @@ class VolumePlannerTest {
         Scenario web = database(3, 1).commit(Mutation.newBuilder().setLeaveNode("n1")).settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@");
         assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n1, which left the cluster;"
+                + " join that machine again to keep the data;"
                 + " 'mure volume release data' lets it start empty elsewhere");
         assertThat(release(web).settleFor(10_000).placement()).isEqualTo("1@n2");
     }

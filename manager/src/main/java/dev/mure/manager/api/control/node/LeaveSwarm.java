@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.node;
 
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.enrolment.LeaveCluster;
+import dev.mure.manager.api.enrolment.StrandedData;
 import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.manager.api.forwarding.Quorum;
 import dev.mure.manager.replication.leader.Decisions;
@@ -10,6 +11,8 @@ import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.node.Deadline;
+import dev.mure.v1.LeaveClusterRequest;
+import dev.mure.v1.LeaveSwarmResponse;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.ReleaseManagerRequest;
 import dev.mure.v1.ReleaseManagerResponse;
@@ -76,9 +79,11 @@ public final class LeaveSwarm {
      * @throws RejectedException if the cluster would be lost and the leave is not forced, or if the node has just been
      *     demoted; the node then stays
      */
-    public void leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
+    public LeaveSwarmResponse leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
         actions.markLeaving();
+        LeaveSwarmResponse.Builder response = LeaveSwarmResponse.newBuilder().setInProgress(hasAgent());
         if (!actions.isLastVoter()) {
+            response.addAllWarnings(StrandedData.warnings(state.current(), releaseRequest.getNodeId()));
             rejectUnlessForced(actions.reasonToStay(), force);
             rejectUnlessForced(force ? Optional.empty() : confirmQuorumLoss(), force);
             rejectUnlessForced(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout),
@@ -91,6 +96,7 @@ public final class LeaveSwarm {
             stopLocalTasks();
         }
         actions.scheduleExit();
+        return response.build();
     }
 
     /**
@@ -137,9 +143,9 @@ public final class LeaveSwarm {
     /** Stops this node's tasks, because no manager will be left to stop them. */
     private void stopLocalTasks() throws InterruptedException {
         Deadline deadline = Deadline.after(AGENT_STOP_TIMEOUT);
+        LeaveCluster leave = new LeaveCluster(releaseRequest.getNodeId(), LeaveClusterRequest.getDefaultInstance());
         try {
-            while (decisions.commit(new LeaveCluster(releaseRequest.getNodeId(), false), ATTEMPT_TIMEOUT).getTasks() > 0
-                    && !deadline.isExpired()) {
+            while (decisions.commit(leave, ATTEMPT_TIMEOUT).getTasks() > 0 && !deadline.isExpired()) {
                 Thread.sleep(RETRY_DELAY);
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {

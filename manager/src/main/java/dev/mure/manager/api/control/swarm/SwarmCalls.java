@@ -13,7 +13,6 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
-import dev.mure.v1.LeaveSwarmResponse;
 import dev.mure.v1.ManagerStatus;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -62,8 +61,7 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
                 : status.describe(request));
         methods.unary(ControlGrpc.getLeaveSwarmMethod(), request -> {
             leaveSwarm.requireSelf(request.getNodeId());
-            leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());
-            return LeaveSwarmResponse.getDefaultInstance();
+            return leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());
         });
         methods.add(ControlGrpc.getBackUpClusterMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> backups.open((ServerCallStreamObserver<BackUpClusterResponse>) out)));

@@ -1,0 +1,55 @@
+package dev.mure.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.agent.runtime.FakeRuntime;
+import dev.mure.agent.runtime.NetworkAccess;
+import dev.mure.agent.session.StatusOutbox;
+import dev.mure.agent.task.SupervisionSettings;
+import dev.mure.agent.task.TaskRegistry;
+import dev.mure.v1.Handover;
+import dev.mure.v1.LeaveClusterResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class SwarmLeaverTest {
+    private static final LeaveClusterResponse PENDING = LeaveClusterResponse.newBuilder()
+            .setHandover(Handover.newBuilder().setStarted(true).setPossible(true).setRemainingTasks(1)).build();
+
+    @AutoClose
+    private final TaskRegistry tasks = new TaskRegistry("node", new FakeRuntime(), NetworkAccess.NONE,
+            new StatusOutbox(Duration.ZERO), SupervisionSettings.defaults());
+    /** The {@code hand_over} of each request. */
+    private final List<Boolean> requests = new CopyOnWriteArrayList<>();
+
+    private void leave(int pendingResponses, Duration timeout) {
+        SwarmLeaver leaver = new SwarmLeaver(tasks, request -> {
+            requests.add(request.getHandOver());
+            return requests.size() <= pendingResponses ? PENDING : LeaveClusterResponse.getDefaultInstance();
+        }, () -> {}, timeout);
+        leaver.startLeaving();
+        await().until(leaver::isDrained);
+    }
+
+    @Test
+    void stopsTheRestAfterTheHandover() {
+        leave(1, Duration.ofDays(1));
+        assertThat(requests).containsExactly(true, true, false);
+    }
+
+    @Test
+    void stopsTheRestWhenTheHandoverTimesOut() {
+        leave(Integer.MAX_VALUE, Duration.ofMillis(100));
+        assertThat(requests).endsWith(false);
+    }
+
+    @Test
+    void doesNotWaitForAnOlderLeader() {
+        leave(0, Duration.ofDays(1));
+        assertThat(requests).containsExactly(true, false);
+    }
+}

@@ -255,6 +255,65 @@ roles() {
     await_health 3
 }
 
+# interrupt_join RULE PATTERN ARGUMENTS: lets a firewall rule stall a join of n3, and ends the command as a timeout does,
+# once it has said what it waits for. The rule stays.
+interrupt_join() {
+    on 3 "nft 'add table ip stall; add chain ip stall in { type filter hook input priority 0; }; add rule ip stall in $1 drop'
+        timeout 120 mure swarm join --runtime process $3 >join.log 2>&1 &
+        echo \$! >join.pid"
+    await 3 'cat join.log' "^mure: waiting for $2"
+    on 3 'kill $(cat join.pid)'
+    await 3 '[ -e /proc/$(cat join.pid) ] || echo gone; ls /run/mure-first; systemctl is-enabled mure-agent' '^gone' '!^token' '^disabled' >/dev/null
+}
+
+# Lets n3 leave, after which only the operator's own settings remain.
+leave_and_compare() {
+    on 3 'mure swarm leave; diff -r own /etc/mure; [ ! -e /run/mure-first ]; [ ! -e /var/lib/mure/certificates/node.pem ]'
+    await 3 'systemctl is-enabled mure-manager mure-agent; systemctl is-active mure-manager mure-agent' '!^(enabled|activ)' >/dev/null
+}
+
+interrupted_join() {
+    local worker manager unblock='nft delete table ip stall'
+    worker="--token $(on 1 'mure swarm join-token -q worker') 10.77.0.1"
+    manager="--token $(on 1 'mure swarm join-token -q manager') --availability drain 10.77.0.1:7379 10.77.0.1"
+
+    step 'a manager has handed its task over when its leave returns'
+    on 3 'mure swarm leave'
+    [ -z "$(on 3 "$tasks")" ] || fail 'n3 still runs a task'
+    on 1 'mure node rm n3'
+    on 3 'printf "# Mine\nMURE_MANAGER_ARGS=\"--snapshot-entries 9000\"\n" >/etc/mure/manager.env
+        printf "MURE_KEEP_CONNECTIONS=59m\nMURE_AGENT_ARGS=\n" >/etc/mure/agent.env
+        rm -rf own; cp -r /etc/mure own'
+
+    step 'a worker gets its certificate after the interruption, and leaves'
+    interrupt_join 'tcp sport 7370' 'a certificate.*10.77.0.1:7370' "$worker"
+    on 3 "$unblock"
+    await 3 'systemctl is-active mure-manager' '^active' >/dev/null
+    leave_and_compare
+    await 1 'mure node ls' ' n1 ' '! n3 ' >/dev/null
+
+    step 'a manager that was never admitted leaves'
+    interrupt_join 'tcp dport 7371' 'admission.*10.77.0.3:7371' "$manager"
+    leave_and_compare
+    on 3 "$unblock"
+    await 1 'mure node ls; mure swarm status' '2 of 2 managers online' '! n3 ' >/dev/null
+
+    step 'a manager repeats its join'
+    interrupt_join 'tcp dport 7371' admission "$manager"
+    on 3 "$unblock; mure swarm join --runtime process $manager" | grep 'as a manager'
+    await 1 'mure node ls' 'n3 +Ready +Drain +Reachable'
+    on 3 '[ ! -e /run/mure-first ]
+        grep -x MURE_KEEP_CONNECTIONS=59m /etc/mure/agent.env
+        xargs -0 </proc/$(systemctl show --property MainPID --value mure-manager)/cmdline | grep -o -e "--snapshot-entries 9000"'
+    on 3 "mure swarm join $manager || echo code \$?" | grep -x 'code 1'
+
+    # Other parts edit these files.
+    on 3 'echo MURE_MANAGER_ARGS=--standby --join 10.77.0.1:7370 >/etc/mure/manager.env
+        echo MURE_AGENT_ARGS=--runtime process --join 10.77.0.1:7370 >/etc/mure/agent.env'
+    on 1 'mure node update --availability active n3'
+    await_health 1
+}
+
 # A node leaves the cluster, and the package is removed.
 removal() {
     on 2 'mure node demote n2; mure swarm leave'

@@ -9,6 +9,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.NetworkTools;
 import dev.mure.node.NodeAddress;
+import dev.mure.node.UnresponsiveManager;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
@@ -53,7 +54,7 @@ public final class DoctorCommand implements Command {
         findings.addAll(new VolumeToolChecks(new PackageManager(root)).check());
         List<NodeView> nodes = nodes(invocation);
         // A worker cannot list the nodes.
-        boolean isNode = !nodes.isEmpty() || Files.exists(root.resolve("etc/mure/agent.env"))
+        boolean isNode = !nodes.isEmpty() || UnresponsiveManager.LOCAL.isServiceEnabled()
                 || Files.exists(DataDirectory.defaultPath().resolve(DataDirectory.AGENT_SOCKET));
         findings.add(HostSystem.checkPort(GRPC_PORT, "client and agent connections to a manager", isNode));
         findings.add(HostSystem.checkPort(RAFT_PORT, "traffic between managers", isNode));

@@ -91,8 +91,10 @@ final class EnvironmentReference {
                     new Entry("/etc/mure/manager.env", "Variables of the service mure-manager, such as"
                             + " MURE_MANAGER_ARGS=--http-port 7372."),
                     new Entry("/etc/mure/agent.env",
-                            "The same for mure-agent. 'mure swarm init' and 'join' overwrite both files, 'leave'"
-                                    + " deletes them."),
+                            "The same for mure-agent. In both files, 'mure swarm init' and 'join' set their own"
+                                    + " flags, and 'leave' removes those. Your other settings stay."),
+                    new Entry("/etc/mure/unfinished-join",
+                            "Exists while an 'init' or 'join' remains to be repeated or undone."),
                     new Entry("/run/mure-files", "Secrets and configs of the node's containers, in memory."),
                     new Entry("/usr/lib/mure", "The programs and their Java runtime."),
                     new Entry("/usr/share/doc/mure", "The manual."),

@@ -54,7 +54,7 @@ final class NodeFlags {
         if (runtime != null && !runtime.equals("docker") && !runtime.equals("process")) {
             throw Flags.invalid("--runtime", runtime, "docker or process");
         }
-        List<String> options = new ArrayList<>(List.of("--runtime", runtime == null ? "docker" : runtime));
+        List<String> options = new ArrayList<>(runtime == null ? List.of() : List.of("--runtime", runtime));
         options.addAll(advertiseOptions(flags));
         options.addAll(nameOptions(flags));
         return options;

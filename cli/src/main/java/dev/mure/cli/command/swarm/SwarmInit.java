@@ -43,13 +43,13 @@ final class SwarmInit implements Command {
                     "'swarm init' applies to this machine, but --host, MURE_HOST or a context selects another"
                             + " manager: remove that setting");
         }
-        services.requireUnjoined();
         List<String> firstStartOptions = new ArrayList<>(List.of("--init"));
         if (flags.isSet("--autolock")) {
             firstStartOptions.add("--autolock");
         }
         firstStartOptions.addAll(NodeFlags.firstStartOptions(flags));
-        services.start(NodeFlags.managerOptions(flags), firstStartOptions, "", NodeFlags.agentOptions(flags));
+        services.start(new NodeSetup("", "", "", NodeFlags.managerOptions(flags), firstStartOptions,
+                NodeFlags.agentOptions(flags)), invocation);
         if (NodeFlags.usesEngine(flags)) {
             invocation.warn(services.engineWarnings());
         }

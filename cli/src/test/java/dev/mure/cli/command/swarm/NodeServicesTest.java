@@ -2,12 +2,14 @@ package dev.mure.cli.command.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
@@ -42,15 +44,23 @@ class NodeServicesTest {
     private final List<String> calls = new ArrayList<>();
     private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
     private String failing = "";
+    private String status = "";
+    private NodeServices.ProcessRunner managerStart = _ -> new CommandResult(0, "", "");
 
     /** Returns a fake host that records each command, and the environment files with which the manager is started. */
     private NodeServices host() {
         return new NodeServices(root, command -> {
             String call = String.join(" ", command);
+            if (call.contains("StatusText")) {
+                return new CommandResult(0, status, "");
+            }
             calls.add(call);
             if (call.endsWith("enable --now mure-manager.service")) {
                 calls.add(Files.readString(root.resolve("etc/mure/manager.env")).strip());
                 calls.add(Files.readString(root.resolve("run/mure-first/manager.env")).strip());
+                if (failing.isEmpty()) {
+                    return managerStart.run(command);
+                }
             }
             if (call.startsWith("journalctl")) {
                 return new CommandResult(0,
@@ -72,9 +82,7 @@ class NodeServicesTest {
 
     @Test
     void onlyTheFirstStartGetsTheBootstrapArguments() {
-        host().requireUnjoined();
-        host().start(List.of("--standby", "--join", "m:7370"), List.of("--name", "n"), "TOKEN",
-                List.of("--runtime", "docker"));
+        join("--name", "n");
 
         assertThat(calls).containsExactly("chown mure " + root.resolve("run/mure-first/token"),
                 "systemctl enable --now mure-manager.service",
@@ -82,7 +90,8 @@ class NodeServicesTest {
                 "MURE_FIRST_ARGS=--name n --token-file /run/mure-first/token",
                 "systemctl enable --now mure-agent.service");
         assertThat(root.resolve("run/mure-first")).doesNotExist();
-        assertThat(root.resolve("etc/mure/agent.env")).hasContent("MURE_AGENT_ARGS=--runtime docker");
+        assertThat(root.resolve("etc/mure/agent.env"))
+                .hasContent("MURE_AGENT_ARGS=--runtime docker --name n --join m:7370");
         assertThat(host().areConfigured()).isTrue();
     }
 
@@ -127,11 +136,94 @@ class NodeServicesTest {
         assertThat(errors.toString(StandardCharsets.UTF_8).contains("installed as a snap")).isEqualTo(warns);
     }
 
+    private void join(String... flags) {
+        List<String> arguments = new ArrayList<>(List.of("--token", "CLUSTER-SECRET", "m"));
+        arguments.addAll(List.of(flags));
+        run(new SwarmJoin(host()), arguments.toArray(String[]::new));
+    }
+
+    /** Lets a join obtain the certificate, and then end with the exit code of systemctl. */
+    private void joinHalfway(int exitCode) {
+        NodeServices.ProcessRunner succeeding = managerStart;
+        managerStart = _ -> {
+            Files.createFile(Files.createDirectories(root.resolve("var/lib/mure/certificates")).resolve("node.pem"));
+            return new CommandResult(exitCode, "", "");
+        };
+        assertThatThrownBy(this::join).isInstanceOf(CommandException.class);
+        boolean _ = Thread.interrupted();
+        assertThat(root.resolve("run/mure-first/token")).doesNotExist();
+        managerStart = succeeding;
+        calls.clear();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 143})
+    void onlyAnUnfinishedJoinCanBeRepeated(int exitCode) {
+        joinHalfway(exitCode);
+        assertThat(root.resolve("etc/mure/unfinished-join")).hasContent("join CLUSTER active\nm:7370");
+        assertThatThrownBy(() -> run(new SwarmJoin(host()), "--token", "OTHER-SECRET", "m"))
+                .hasMessageContaining("another swarm");
+        assertThatThrownBy(() -> run(new SwarmInit(host()))).hasMessageContaining("another swarm");
+        assertThatThrownBy(() -> join("--availability", "drain")).hasMessageContaining("another availability");
+        assertThat(calls).isEmpty();
+
+        join("other");
+
+        assertThat(calls).containsSubsequence("systemctl stop mure-manager.service",
+                "MURE_MANAGER_ARGS=--standby --join m:7370,other:7370", "systemctl enable --now mure-agent.service");
+        assertThatThrownBy(this::join).hasMessageContaining("already part of a swarm");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 143})
+    void anUnfinishedJoinCanBeLeft(int exitCode) {
+        joinHalfway(exitCode);
+
+        run(new SwarmLeave(host()));
+
+        assertThat(calls).anyMatch(call -> call.matches(".*mure manager --abandon-join .* --join m:7370"));
+        assertThat(root.resolve("etc/mure")).isEmptyDirectory();
+        assertThat(root.resolve("run/mure-first")).doesNotExist();
+    }
+
+    @Test
+    void aWaitingJoinPrintsTheStatusOfItsUnit() {
+        status = "waiting for a certificate\n";
+        managerStart = _ -> {
+            await().until(() -> errors.toString(StandardCharsets.UTF_8).equals("mure: " + status));
+            return new CommandResult(0, "", "");
+        };
+        join();
+    }
+
+    @Test
+    void theAvailabilityAppliesToTheFirstStart() {
+        assertThatThrownBy(() -> join("--availability", "off")).hasMessageEndingWith("active, pause or drain");
+        join("--availability", "pause");
+
+        assertThat(calls).contains("MURE_FIRST_ARGS=--availability pause --token-file /run/mure-first/token");
+    }
+
+    @Test
+    void theOperatorsSettingsOutlastAFailureAJoinAndALeave() throws IOException {
+        String own = "# Mine\nMURE_HTTP_PORT=8080\nMURE_AGENT_ARGS=--image-cleanup 70";
+        Path file = Files.createDirectories(root.resolve("etc/mure")).resolve("agent.env");
+        Files.writeString(file, own + " --runtime process\n");
+
+        joinHalfway(1);
+        assertThat(file).hasContent(own + " --runtime process");
+        join();
+        assertThat(file).hasContent(own + " --runtime process --join m:7370");
+        host().stop();
+        assertThat(file).hasContent(own);
+    }
+
     private void run(Command command, String... arguments) {
         Flags flags = new Flags(new CommandLine(command.spec()).parseArgs(arguments));
         CliEnvironment environment = new CliEnvironment(InputStream.nullInputStream(), System.out,
                 new PrintStream(errors, true, StandardCharsets.UTF_8),
-                Map.of("HOME", root.toString()), TimeSource.SYSTEM, () -> "", Screen.NONE, InterruptHooks.NONE);
+                Map.of("HOME", root.toString(), "MURE_DATA_DIR", root.resolve("var/lib/mure").toString()),
+                TimeSource.SYSTEM, () -> "", Screen.NONE, InterruptHooks.NONE);
         command.run(new Invocation(flags, List.of(), null, environment));
     }
 
@@ -142,7 +234,7 @@ class NodeServicesTest {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
-            host().start(List.of(), List.of(), "", List.of());
+            join();
             recording.dump(events);
         }
 
@@ -159,7 +251,7 @@ class NodeServicesTest {
         Files.createDirectories(root.resolve("etc/mure"));
         Files.setPosixFilePermissions(Files.createFile(root.resolve("etc/mure/agent.env")),
                 PosixFilePermissions.fromString("rw-r--r--"));
-        host().start(List.of(), List.of(), "", List.of());
+        join();
 
         for (String file : List.of("etc/mure/manager.env", "etc/mure/agent.env")) {
             assertThat(Files.getPosixFilePermissions(root.resolve(file)))
@@ -170,7 +262,7 @@ class NodeServicesTest {
     @Test
     void aRejectedJoinDisablesTheServices() {
         failing = "enable --now mure-manager";
-        assertThatThrownBy(() -> host().start(List.of(), List.of(), "", List.of()))
+        assertThatThrownBy(this::join)
                 .hasMessage("10.0.0.1:7370 refuses: a valid join token is necessary");
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
@@ -180,7 +272,7 @@ class NodeServicesTest {
 
     @Test
     void aNodeThatLeftDoesNotStartAgain() {
-        host().start(List.of(), List.of("--init"), "", List.of());
+        join();
         host().stop();
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
@@ -191,8 +283,8 @@ class NodeServicesTest {
     void reportsWhyAHostCannotBecomeANode() throws IOException {
         Files.createDirectories(root.resolve("var/lib/mure/certificates"));
         Files.createFile(root.resolve("var/lib/mure/certificates/node.pem"));
-        assertThatThrownBy(host()::requireUnjoined).hasMessageContaining("already part of a swarm");
+        assertThatThrownBy(this::join).hasMessageContaining("already part of a swarm");
         Files.delete(root.resolve("usr/lib/systemd/system/mure-manager.service"));
-        assertThatThrownBy(host()::requireUnjoined).hasMessageContaining("install the package");
+        assertThatThrownBy(this::join).hasMessageContaining("install the package");
     }
 }

@@ -25,6 +25,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SwarmLeaveTest extends TestWithManager {
 
     private static final String LEFT = "Node left the swarm.\n";
+    private static final LeaveSwarmResponse IN_PROGRESS =
+            LeaveSwarmResponse.newBuilder().setInProgress(true).addWarnings("volume data").build();
 
     private final FakeTime time = new FakeTime();
     private StubHttpManager agent;
@@ -118,6 +120,38 @@ class SwarmLeaveTest extends TestWithManager {
         manager.respond("LeaveSwarm", StubHttpManager.disconnect());
         assertThat(runLocally("swarm", "leave").exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
         assertThat(agent.requests()).isEmpty();
+    }
+
+    @Test
+    void warnsOnceAndWaitsForTheAgentOfAManager() throws IOException {
+        stubManagerM2();
+        restartAgent().respond("LeaveSwarm", IN_PROGRESS).respond("LeaveSwarm", IN_PROGRESS)
+                .respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
+
+        CliRun run = runLocally("swarm", "leave");
+
+        assertThat(run.out()).isEqualTo(LEFT);
+        assertThat(run.err()).containsOnlyOnce("volume data").containsOnlyOnce("waiting for");
+        assertThat(agent.requests()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void anAgentThatExitsHasLeftOnlyIfItsCertificateIsGone(boolean gone) throws IOException {
+        stubManagerM2();
+        restartAgent().respond("LeaveSwarm", IN_PROGRESS).respond("LeaveSwarm", StubHttpManager.disconnect());
+        if (!gone) {
+            Files.createFile(Files.createDirectories(directory.resolve("certificates")).resolve("node.pem"));
+        }
+
+        assertThat(runLocally("swarm", "leave").exitCode()).isEqualTo(gone ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN);
+    }
+
+    private StubHttpManager restartAgent() throws IOException {
+        agent.close();
+        Files.deleteIfExists(directory.resolve(DataDirectory.AGENT_SOCKET));
+        agent = StubHttpManager.onUnixSocket(directory.resolve(DataDirectory.AGENT_SOCKET));
+        return agent;
     }
 
     @Test

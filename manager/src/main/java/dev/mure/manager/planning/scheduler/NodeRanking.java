@@ -167,8 +167,8 @@ final class NodeRanking {
                 .filter(TaskStates::occupiesNode).toList();
         for (Task old : others) {
             Candidate own = byNode.get(old.getNodeId());
-            if (own == null || own.hasDiskFault || own.capacity.hasCapacity(required, takenOver(takenOver, own))
-                    || !suitableNodes(task, taskClass, required).contains(own)) {
+            if (own == null || own.hasDiskFault || !suitableNodes(task, taskClass, required).contains(own)
+                    || own.capacity.hasCapacity(required, takenOver(takenOver, own))) {
                 continue;
             }
             List<Task> inTheWay = others.stream().filter(other -> other.getNodeId().equals(own.nodeId())).toList();

@@ -121,6 +121,16 @@ public final class HostImages {
         }
     }
 
+    /** Creates {@code rabbitmq:3} with the script {@code rabbitmq-image} in this module's directory. */
+    public static void createRabbitMq(EngineApi engine) {
+        ThirdPartyTools.packaged("rabbitmq-server");
+        try {
+            engine.importImage("rabbitmq", "3", run(List.of("./rabbitmq-image")), List.of("rabbitmq-server"), 5672);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Creates {@code etcd:3}. Its programs are linked statically. */
     public static void createEtcd(EngineApi engine) {
         Path programs = ThirdPartyTools.program("etcd").getParent();

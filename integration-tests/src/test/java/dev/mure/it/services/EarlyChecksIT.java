@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills an agent during an early health check. The engine's own first check comes only after the test. */
+/** Kills an agent during and after an early health check. The engine's own first check comes only after the test. */
 @Tag("long")
 @Tag("runtimes")
 class EarlyChecksIT {
@@ -34,12 +34,13 @@ class EarlyChecksIT {
     @Order(2)
     static final SharedCluster SHARED = SharedCluster.ofDocker(ClusterShape.of(1, 1), () -> ENGINE.get().socket());
 
-    /** The first check hangs, and the second records which processes run beside it. */
+    /** The first check hangs, and the second records which processes run beside it. The test decides the others. */
     private static final String CHECK =
-            "if busybox mkdir /out/first; then busybox sleep 1000; true; else busybox ps >/out/processes; fi";
+            "if busybox mkdir /out/first; then busybox sleep 1000; true; elif [ ! -e /out/processes ]; then"
+                    + " busybox ps >/out/processes; else [ ! -e /out/broken ]; fi";
 
     @Test
-    void aRestartedAgentKillsTheCheckThatItsPredecessorLeft(@TempDir Path out) throws IOException {
+    void aRestartedAgentKillsTheCheckThatItsPredecessorLeftAndGoesOnAfterAPass(@TempDir Path out) throws IOException {
         HostImages.createImagesForManual(ENGINE.get().api());
         ClusterHarness cluster = SHARED.get();
         cluster.cli().run("service", "create", "--detach", "--name", "web", "--mount",
@@ -57,5 +58,13 @@ class EarlyChecksIT {
         assertThat(web.runningTasks(1)).extracting(Task::getId).containsExactly(task.getId());
         assertThat(Files.readAllLines(out.resolve("processes"))).anyMatch(line -> line.endsWith("httpd -f"))
                 .noneMatch(line -> line.endsWith("sleep 1000"));
+
+        agent.kill();
+        Files.createFile(out.resolve("broken"));
+        agent.start();
+
+        await().atMost(CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(cluster.cli().run("explain", "web").out())
+                .contains("fails its health check, which it passed at first", "mure service logs " + task.getId()));
+        cluster.cli().run("service", "logs", task.getId()).succeeded();
     }
 }

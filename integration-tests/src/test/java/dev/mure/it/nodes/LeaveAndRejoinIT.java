@@ -54,7 +54,7 @@ class LeaveAndRejoinIT {
         assertThat(FIRST.get().api().containers(EngineContainer.TASK_LABEL)).isEmpty();
         assertThat(web.runningTasks(1)).hasSize(2).allSatisfy(task -> {
             Task old = web.awaitTask("the predecessor", other -> other.getId().equals(task.getPredecessorId()));
-            assertThat(task.getStatus().getRunningClockMillis()).isLessThanOrEqualTo(old.getDesired().getClockMillis());
+            assertThat(task.getStatus().getVersion()).isLessThanOrEqualTo(old.getDesired().getVersion());
         });
         assertThat(leave.err()).contains("the swarm loses volume data", "join it again");
         mure.type("mure node rm a1").succeeded();

@@ -92,7 +92,11 @@ public final class StopWaits {
         }
         DesiredState desired = task.getDesired();
         if (desired.getStartAfterStopOf().isEmpty()) {
-            return desired.getClockMillis();
+            boolean wasHeldBack = desired.getVersion() > task.getMeta().getCreatedVersion();
+            // A running task no longer has the time at which it was allowed to start.
+            return wasHeldBack && TaskStates.isRunning(task)
+                    ? task.getStatus().getClockMillis()
+                    : desired.getClockMillis();
         }
         // The agent ends this wait, and reports the exit before the start.
         return observed == TaskState.TASK_STATE_READY

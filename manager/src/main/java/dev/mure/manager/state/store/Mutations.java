@@ -472,9 +472,17 @@ final class Mutations {
 
     private boolean updateTask(String id, Predicate<Task> guard, UnaryOperator<Task.Builder> change) {
         Optional<Task> old = draft.task(id).filter(guard);
-        old.ifPresent(task -> draft.replaceTask(task,
-                change.apply(task.toBuilder()).setMeta(nextMeta(old, Task::getMeta)).build()));
-        return old.isPresent();
+        if (old.isEmpty()) {
+            return false;
+        }
+        Task.Builder next = change.apply(old.get().toBuilder()).setMeta(nextMeta(old, Task::getMeta));
+        TaskState observed = next.getStatus().getState();
+        if (TaskStates.isTerminal(observed) || observed == next.getDesired().getState()) {
+            // Older managers never have this time, so clearing it makes the task equal on all releases again.
+            next.getDesiredBuilder().clearClockMillis();
+        }
+        draft.replaceTask(old.get(), next.build());
+        return true;
     }
 
     private boolean putObject(NamedObject object) {

@@ -43,6 +43,17 @@ class SlowStopsTest {
     private final StackScenario shop = new StackScenario();
     private final ServiceSpec.Builder settings = ServiceSpec.newBuilder();
 
+    /** Older managers do not record the time, so the task would otherwise differ between releases for good. */
+    @Test
+    void aTaskHasTheTimeOfItsOrderOnlyUntilItComplies() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        update("busy:2");
+        assertThat(tasks()).map(task -> task.getDesired().getClockMillis() > 0).containsExactly(true, true);
+
+        finishJobs();
+        assertThat(tasks()).map(task -> task.getDesired().getClockMillis()).containsExactly(0L, 0L);
+    }
+
     // ---- an abandoned release does not start
 
     @ParameterizedTest

@@ -54,6 +54,7 @@ public final class SoleCopies {
 
     private List<SoleCopy> find() {
         VolumeRecords.onNode(state, node.getId()).forEach(this::addVolume);
+        state.objects(NamedObject.KindCase.VOLUME).forEach(this::addExcludedCopy);
         BackupRecords.all(state).forEach(this::addBackups);
         PushedImages.all(state).forEach(this::addImage);
         state.services().stream().sorted(Comparator.comparing(Service::getName)).forEach(this::addDirectories);
@@ -89,6 +90,15 @@ public final class SoleCopies {
         return VolumeRecords.newestOutdatedNodeId(state, volume).equals(Optional.of(node.getId()))
                 && BackupRecords.currentHolders(state, volume).stream()
                         .allMatch(holder -> state.node(holder.getNodeId()).isEmpty());
+    }
+
+    /** No task has used such a copy, so the cluster manages it no more than a directory. */
+    private void addExcludedCopy(NamedObject volume) {
+        if (volume.getVolume().getExcludedCopy().getNodeId().equals(node.getId())
+                && VolumeRecords.holder(volume, node.getId()).isEmpty()) {
+            copies.add(copy(SoleCopy.Kind.DIRECTORY, volume.getName(), "the earlier data of volume " + volume.getName())
+                    .setHint("its service started without it; copy it by hand if you need it").build());
+        }
     }
 
     private void addBackups(NamedObject record) {
@@ -156,8 +166,10 @@ public final class SoleCopies {
             }
         }
         hints.forEach((path, hint) -> {
-            if (!PathCopies.of(state, service).isShared(node.getId(), path)) {
-                copies.add(copy(SoleCopy.Kind.DIRECTORY, path, "directory " + path + " of service " + service.getName())
+            PathCopies paths = PathCopies.of(state, service);
+            if (!paths.isShared(node.getId(), path)) {
+                String noun = paths.kindOn(node.getId(), path).isFile() ? "file " : "directory ";
+                copies.add(copy(SoleCopy.Kind.DIRECTORY, path, noun + path + " of service " + service.getName())
                         .setHint(hint).build());
             }
         });

@@ -15,6 +15,7 @@ import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.storage.BackupPreconditions;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.planning.storage.VolumeSurvey;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -31,6 +32,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SoleCopy;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.UpdateConfig;
@@ -354,6 +356,8 @@ class ExistingVolumesTest {
         assertThat(explain()).extracting(Explanation::getCause).containsExactly("volume-data-excluded");
         assertThat(explain().getFirst().getCommand()).endsWith("--constraint-add node.hostname==n2 shop_db");
         assertThat(BackupPreconditions.ofData(shop.state(), "data")).isEmpty();
+        assertThat(SoleCopies.lostWith(shop.state(), "n2")).map(SoleCopy::getDescription)
+                .containsExactly("the earlier data of volume data");
         assertThat(new Explanations(shop.state(), shop.cluster.now() + Duration.ofDays(7).toMillis(),
                 ManagerObservations.HEALTHY).all()).isEmpty();
 

@@ -124,6 +124,7 @@ public final class NodeReadiness {
     private boolean isBack(Task task) {
         boolean gone = agent.filter(AgentResponse::hasReadinessChecked).map(AgentResponse::getReadinessChecked)
                 .filter(checked -> !checked.getRunningTaskIdsList().contains(task.getId())).isPresent();
-        return EffectiveTaskState.isRunning(state, task) && !gone && !SlotCauses.mayBeCrashLooping(task, nowMillis);
+        return EffectiveTaskState.isRunning(state, task) && !gone && !TaskStates.failsAfterEarlyPass(task)
+                && !SlotCauses.mayBeCrashLooping(task, nowMillis);
     }
 }

@@ -7,11 +7,13 @@ import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GetNodeReadinessResponse.Awaited;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.ManagerStatus;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.ReadinessChecked;
 import dev.mure.v1.Task;
@@ -75,6 +77,18 @@ class NodeReadinessTest {
         assertThat(awaited(web)).containsExactly("web.n1");
         assertThat(awaited(web.settleFor(30_000))).isEmpty();
         assertThat(findings(web)).isEmpty();
+    }
+
+    @Test
+    void waitsForATaskThatFailsAfterItsEarlyPass() {
+        Scenario web = Scenario.nodes(1).create("v1", 1).settle();
+        Task task = web.state().tasks().iterator().next();
+        Mutation.Builder report = Mutation.newBuilder();
+        report.getObserveTaskBuilder().setTaskId(task.getId()).setNodeId("n1")
+                .setSessionId(web.state().node("n1").orElseThrow().getSession().getId()).setStatus(task.getStatus())
+                .getStatusBuilder().getContainerBuilder().setProvisionalHealth(ProvisionalHealth.FAILING);
+
+        assertThat(awaited(web.commit(report))).containsExactly("web.1");
     }
 
     @Test

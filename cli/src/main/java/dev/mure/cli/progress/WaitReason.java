@@ -31,7 +31,7 @@ public record WaitReason(List<String> tokens) {
         return new WaitReason(tokens);
     }
 
-    /** True if the list contains the reason, ignoring countdowns. */
+    /** True if the list contains the reason, ignoring countdowns and ages. */
     public static boolean isAmong(String reason, List<String> reasons) {
         for (String other : reasons) {
             if (of(other).withoutCountdown().equals(of(reason).withoutCountdown())) {
@@ -41,7 +41,7 @@ public record WaitReason(List<String> tokens) {
         return false;
     }
 
-    /** Returns the message without its countdown, which identifies the reason while only time passes. */
+    /** Returns the message without its countdown or age, which identifies the reason while only time passes. */
     String withoutCountdown() {
         return format(null);
     }
@@ -54,8 +54,8 @@ public record WaitReason(List<String> tokens) {
     private String format(@Nullable Duration elapsed) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < tokens.size(); i++) {
-            text.append(i == 0 ? "" : " ")
-                    .append(isCountdown(i) ? formatCountdown(tokens.get(i), elapsed) : tokens.get(i));
+            boolean changes = isCountdown(i) || (elapsed == null && isAge(i));
+            text.append(i == 0 ? "" : " ").append(changes ? formatCountdown(tokens.get(i), elapsed) : tokens.get(i));
         }
         return text.toString();
     }
@@ -66,6 +66,12 @@ public record WaitReason(List<String> tokens) {
                 position + 1 < tokens.size() && stripPunctuation(tokens.get(position + 1)).equals("left");
         boolean followsIn = position > 0 && tokens.get(position - 1).equals("in");
         return (precedesLeft || followsIn) && isDuration(stripPunctuation(tokens.get(position)));
+    }
+
+    /** True if the token is a duration that follows {@code for}. */
+    private boolean isAge(int position) {
+        return position > 0 && tokens.get(position - 1).equals("for")
+                && isDuration(stripPunctuation(tokens.get(position)));
     }
 
     private static String formatCountdown(String token, @Nullable Duration elapsed) {

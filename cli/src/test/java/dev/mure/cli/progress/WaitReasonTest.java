@@ -17,6 +17,7 @@ class WaitReasonTest {
         "web.1 waits for a node: x (start-deadline: 50s left)|web.1 waits for a node: x (start-deadline:  left)|web.1 waits for a node: x (start-deadline: 47s left)",
         "web.2 crash loop: 4 restarts in a row, next in 35s|web.2 crash loop: 4 restarts in a row, next in |web.2 crash loop: 4 restarts in a row, next in 32s",
         "web.2 waits for a node: no suitable node (1 node down)|web.2 waits for a node: no suitable node (1 node down)|web.2 waits for a node: no suitable node (1 node down)",
+        "being prepared on n4 for 16s|being prepared on n4 for |being prepared on n4 for 16s",
         "nobody is left in 5 rooms|nobody is left in 5 rooms|nobody is left in 5 rooms"
     }, ignoreLeadingAndTrailingWhitespace = false)
     void countsDown(String line, String subject, String threeSecondsLater) {

@@ -156,10 +156,10 @@
     </test.concurrency>
 
     <!-- Upgrade gRPC, Netty and protobuf together. First check that the new release has its executables
-         (protoc-gen-grpc-java) and native libraries on Maven Central: newer releases lacked them in November 2026. -->
-    <grpc.version>1.83.1</grpc.version>
+         (protoc-gen-grpc-java) and native libraries on Maven Central. -->
+    <grpc.version>1.86.0</grpc.version>
     <netty.version>4.2.22.Final</netty.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code rejects older runtimes, so this must not exceed the version that grpc-protobuf depends on. -->
     <protoc.version>3.25.9</protoc.version>
 
@@ -176,13 +176,13 @@
     <h2spec.version>0.6</h2spec.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <htm.version>3.1.1</htm.version>
-    <jackson.version>2.21.9</jackson.version>
-    <jetty.version>12.1.15</jetty.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jetty.version>12.1.16</jetty.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <nullaway.version>0.14.3</nullaway.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>

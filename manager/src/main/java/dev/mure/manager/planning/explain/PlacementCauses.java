@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.PlacementFailure;
 import dev.mure.manager.planning.scheduler.CapacityHolds;
@@ -9,9 +10,6 @@ import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.placement.Constraints;
-import dev.mure.spec.placement.Platforms;
-import dev.mure.spec.placement.RequiredDevices;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -119,21 +117,17 @@ final class PlacementCauses {
         return cause.setKey(ProblemKeys.placement(service.getId()));
     }
 
+    /** Picks the problem of the node that passes the most checks. */
     private ProblemKind classifyNoNodes(Service service) {
-        List<Node> nodes = ClusterCapacity.candidates(state);
-        Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
-        List<Node> matching =
-                nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::isMetBy).toList();
-        if (matching.isEmpty()) {
-            return nodes.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET;
+        NodeSelector selector = NodeSelector.of(state.currentRevision(service).orElseGet(Revision::getDefaultInstance));
+        List<Optional<PlacementFailure>> failures =
+                ClusterCapacity.candidates(state).stream().map(selector::check).toList();
+        if (failures.contains(Optional.empty())) {
+            return ProblemKind.NODES_NOT_IN_USE;
         }
-        List<Node> compatible = matching.stream().filter(Platforms.of(revision)::isMetBy).toList();
-        if (compatible.isEmpty()) {
-            return ProblemKind.PLATFORM_NOT_MET;
-        }
-        return compatible.stream().anyMatch(RequiredDevices.of(revision)::isMetBy)
-                ? ProblemKind.NODES_NOT_IN_USE
-                : ProblemKind.DEVICE_MISSING;
+        return failures.stream().flatMap(Optional::stream).max(Comparator.naturalOrder())
+                .map(failure -> PERMANENT_PROBLEMS.getOrDefault(failure, ProblemKind.CONSTRAINT_NOT_MET))
+                .orElse(ProblemKind.NO_NODES);
     }
 
     /**

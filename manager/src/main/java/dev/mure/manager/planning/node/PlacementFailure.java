@@ -1,9 +1,8 @@
 package dev.mure.manager.planning.node;
 
-/**
- * The reasons why a node cannot accept a task, in the order in which they are checked. The first that applies is
- * reported.
- */
+import java.util.Optional;
+
+/** The reasons why a node cannot accept a task. Equally frequent reasons are listed in this order. */
 public enum PlacementFailure {
 
     /** The node is not ready, has an engine problem, or is drained or paused. */
@@ -36,6 +35,10 @@ public enum PlacementFailure {
     VOLUME_MOVING,
     /** A task of a removed service is still stopping on the node and uses the same data. */
     DATA_IN_USE;
+
+    public Optional<PlacementFailure> unless(boolean passed) {
+        return passed ? Optional.empty() : Optional.of(this);
+    }
 
     /** Describes this failure on the given number of nodes, in Docker's wording. */
     public String describe(int count) {

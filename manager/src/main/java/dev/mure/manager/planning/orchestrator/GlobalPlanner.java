@@ -5,6 +5,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.node.HeldNodes;
+import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.storage.RemovalFence;
@@ -16,9 +17,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.placement.Constraints;
-import dev.mure.spec.placement.Platforms;
-import dev.mure.spec.placement.RequiredDevices;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -94,21 +92,20 @@ public final class GlobalPlanner implements Planner {
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
-        Eligibility eligibility =
-                Eligibility.of(state.currentRevision(service).orElseGet(Revision::getDefaultInstance));
+        NodeSelector selector = NodeSelector.of(state.currentRevision(service).orElseGet(Revision::getDefaultInstance));
         Map<String, Slot> byNode = new HashMap<>();
         List<Slot> slots = Slot.existingOf(state, service.getId());
         slots.forEach(slot -> byNode.putIfAbsent(slot.tasks().getLast().getOnlyNodeId(), slot));
         List<Slot> surplus = slots.stream().filter(slot -> {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(eligibility::mayKeepSlot)
+                    || (state.node(nodeId).filter(node -> mayKeepSlot(selector, node))
                             .filter(node -> !isDrained(node) || DrainOrder.waitsForOthers(state, slot)).isEmpty()
                             && !isKeptForJob(state, service, slot));
         }).toList();
         boolean mayCreateTasks = ScheduledRuns.mayCreateTasks(state, service);
         List<Node> nodesWithoutSlot = state.nodes().stream()
-                .filter(node -> mayCreateTasks && !byNode.containsKey(node.getId()) && eligibility.mayGetSlot(node))
+                .filter(node -> mayCreateTasks && !byNode.containsKey(node.getId()) && mayGetSlot(selector, node))
                 .toList();
         surplus.stream().limit(batchSize).forEach(plan::remove);
         createSlots(state, service, nodesWithoutSlot.stream().limit(batchSize).toList(), plan);
@@ -173,31 +170,16 @@ public final class GlobalPlanner implements Planner {
 
     /** True if at least one node is eligible for a slot of the service. */
     public static boolean hasEligibleNodes(ClusterState state, Service service) {
-        return state.currentRevision(service)
-                .map(Eligibility::of).filter(eligibility -> state.nodes().stream().anyMatch(eligibility::mayGetSlot))
-                .isPresent();
+        return state.currentRevision(service).map(NodeSelector::of)
+                .filter(selector -> state.nodes().stream().anyMatch(node -> mayGetSlot(selector, node))).isPresent();
     }
 
-    /** A revision's requirements on nodes, parsed once for all nodes. */
-    private record Eligibility(Constraints constraints, Platforms platforms, RequiredDevices devices) {
+    private static boolean mayKeepSlot(NodeSelector selector, Node node) {
+        return selector.checkPlacement(node).isEmpty() && !selector.devices().isKnownToBeUnmetBy(node);
+    }
 
-        static Eligibility of(Revision revision) {
-            return new Eligibility(Constraints.of(revision.getTask().getPlacement()), Platforms.of(revision),
-                    RequiredDevices.of(revision));
-        }
-
-        boolean mayKeepSlot(Node node) {
-            return matchesPlacement(node) && !devices.isKnownToBeUnmetBy(node);
-        }
-
-        boolean mayGetSlot(Node node) {
-            return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription()
-                    && NodeConditions.isActive(node) && matchesPlacement(node)
-                    && devices.isMetBy(node);
-        }
-
-        private boolean matchesPlacement(Node node) {
-            return constraints.isMetBy(node) && platforms.isMetBy(node);
-        }
+    private static boolean mayGetSlot(NodeSelector selector, Node node) {
+        return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription() && NodeConditions.isActive(node)
+                && selector.check(node).isEmpty();
     }
 }

@@ -152,7 +152,7 @@ public final class CapacityHolds {
         List<Task> tooLarge = new ArrayList<>();
         for (Task task : queue) {
             ResourceDemand takenOver = takenOverOn(node, task);
-            if (!node.tryHold(task, takenOver) && node.allowsAnother(state.demandOf(task), takenOver)) {
+            if (!node.tryHold(task, takenOver) && node.findConflict(state.demandOf(task), takenOver).isEmpty()) {
                 tooLarge.add(task);
             }
         }

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.scheduler;
 
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.PlacementFailure;
+import dev.mure.manager.planning.scheduler.PlacementRule.Scope;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.CountedResource;
 import dev.mure.manager.state.store.HostPort;
@@ -35,6 +35,11 @@ import java.util.stream.Stream;
 public final class NodeCapacity {
 
     private record Hold(Task task, ResourceDemand amount) {}
+
+    private static final PlacementRule[] ALL_RULES = PlacementRule.values();
+    private static final PlacementRule[] PERMANENT_RULES = PlacementRule.in(Scope.PERMANENT);
+    private static final PlacementRule[] EMPTY_NODE_RULES = PlacementRule.in(Scope.STATE, Scope.PERMANENT);
+    private static final PlacementRule[] LOAD_RULES = PlacementRule.in(Scope.LOAD);
 
     private final ClusterState state;
     private final Node node;
@@ -140,7 +145,7 @@ public final class NodeCapacity {
                 awaiting.stream().filter(_ -> !homeNodeId.equals(node.getId()))).findFirst();
     }
 
-    private ResourceDemand withheldFrom(TaskRequirements requirements) {
+    ResourceDemand withheldFrom(TaskRequirements requirements) {
         return requirements.homeNodeId().equals(node.getId()) ? ResourceDemand.NONE : awaited;
     }
 
@@ -184,50 +189,35 @@ public final class NodeCapacity {
      * @param takenOver the resources that the task inherits from tasks of its slot that terminate before it starts
      */
     public Optional<PlacementFailure> findFailure(TaskRequirements requirements, ResourceDemand takenOver) {
-        if (!acceptsTasks()) {
-            return Optional.of(PlacementFailure.NOT_AVAILABLE);
-        }
-        if (!hasResources(requirements.demand(), takenOver, withheldFrom(requirements))) {
-            return Optional.of(PlacementFailure.RESOURCES);
-        }
-        Optional<PlacementFailure> permanent = findPermanentFailure(requirements);
-        if (permanent.isPresent()) {
-            return permanent;
-        }
-        if (!hasPorts(requirements.demand(), takenOver)) {
-            return Optional.of(PlacementFailure.HOST_PORT);
-        }
-        if (!hasCountedResources(requirements.demand(), takenOver, ResourceDemand.NONE, true)) {
-            return Optional.of(PlacementFailure.MAX_REPLICAS);
-        }
-        return hasAddresses(requirements) ? Optional.empty() : Optional.of(PlacementFailure.ADDRESS);
+        return check(ALL_RULES, requirements, takenOver);
     }
 
-    /**
-     * True if the node could accept such tasks if it were empty. Covers the checks of {@link #findFailure} that placing
-     * tasks does not affect.
-     */
+    /** True if the node could accept such tasks if it were empty. */
     public boolean isSuitable(TaskRequirements requirements) {
-        return acceptsTasks() && findPermanentFailure(requirements).isEmpty();
+        return check(EMPTY_NODE_RULES, requirements, ResourceDemand.NONE).isEmpty();
+    }
+
+    /** True if the task fits on a node that is {@linkplain #isSuitable suitable}. */
+    public boolean hasCapacity(TaskRequirements requirements, ResourceDemand takenOver) {
+        return check(LOAD_RULES, requirements, takenOver).isEmpty();
     }
 
     /** Returns the reason why the node would reject such tasks even if it were active and empty. */
     public Optional<PlacementFailure> findPermanentFailure(TaskRequirements requirements) {
-        if (!requirements.constraints().isMetBy(node)) {
-            return Optional.of(PlacementFailure.CONSTRAINTS);
-        }
-        if (!requirements.platforms().isMetBy(node)) {
-            return Optional.of(PlacementFailure.PLATFORM);
-        }
-        return AgentCompatibility.check(node.getDescription(), requirements.newFields())
-                .or(() -> requirements.needsIngress() && node.getDescription().getTrafficAddress().isEmpty()
-                        ? Optional.of(PlacementFailure.OLDER_AGENT)
-                        : Optional.empty())
-                .or(() -> requirements.devices().firstUnmetBy(node).map(_ -> PlacementFailure.DEVICE))
-                .or(() -> permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::failure).findFirst());
+        return check(PERMANENT_RULES, requirements, ResourceDemand.NONE);
     }
 
-    private Stream<RequiredNetwork.Problem> permanentNetworkProblems(TaskRequirements requirements) {
+    private Optional<PlacementFailure> check(PlacementRule[] rules, TaskRequirements task, ResourceDemand takenOver) {
+        for (PlacementRule rule : rules) {
+            Optional<PlacementFailure> failure = rule.check(this, task, takenOver);
+            if (failure.isPresent()) {
+                return failure;
+            }
+        }
+        return Optional.empty();
+    }
+
+    Stream<RequiredNetwork.Problem> permanentNetworkProblems(TaskRequirements requirements) {
         return requirements.networks().stream().flatMap(network -> network.check(node).stream());
     }
 
@@ -242,16 +232,6 @@ public final class NodeCapacity {
                         .map(network -> "network " + network.name() + " has no address left")
                         .toList()
                 : permanent;
-    }
-
-    /** True if the task fits. Covers the checks of {@link #findFailure} that {@link #isSuitable} omits. */
-    public boolean hasCapacity(TaskRequirements requirements, ResourceDemand takenOver) {
-        return hasResources(requirements.demand(), takenOver, withheldFrom(requirements))
-                && allowsAnother(requirements.demand(), takenOver) && hasAddresses(requirements);
-    }
-
-    private boolean hasAddresses(TaskRequirements requirements) {
-        return hasAddresses(requirements.networks(), requirements.predecessorNodeId());
     }
 
     boolean hasAddresses(List<RequiredNetwork> networks, String predecessorNodeId) {
@@ -325,34 +305,30 @@ public final class NodeCapacity {
         demand.counted().forEach((resource, count) -> countAdjustments.merge(resource, sign * count, Long::sum));
     }
 
-    private boolean acceptsTasks() {
+    boolean acceptsTasks() {
         return node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
                 && NodeConditions.isActive(node);
     }
 
-    private boolean hasResources(ResourceDemand demand, ResourceDemand takenOver, ResourceDemand withheld) {
+    boolean hasResources(ResourceDemand demand, ResourceDemand takenOver, ResourceDemand withheld) {
         return suffices(nanoCpus - withheld.nanoCpus(), demand.nanoCpus() - takenOver.nanoCpus())
                 && suffices(memoryBytes - withheld.memoryBytes(), demand.memoryBytes() - takenOver.memoryBytes())
                 && hasCountedResources(demand, takenOver, withheld, false);
     }
 
-    /** True if neither a host port nor the limit of replicas per node rules out the demand. */
-    boolean allowsAnother(ResourceDemand demand, ResourceDemand takenOver) {
-        return hasPorts(demand, takenOver) && hasCountedResources(demand, takenOver, ResourceDemand.NONE, true);
-    }
-
-    private boolean hasPorts(ResourceDemand demand, ResourceDemand takenOver) {
+    /** Returns the reason, other than resources, why the node's tasks rule out the demand. */
+    Optional<PlacementFailure> findConflict(ResourceDemand demand, ResourceDemand takenOver) {
         for (HostPort port : demand.ports()) {
             if (isHeld(port, takenOver)) {
-                return false;
+                return Optional.of(PlacementFailure.HOST_PORT);
             }
         }
-        return true;
+        return PlacementFailure.MAX_REPLICAS.unless(hasCountedResources(demand, takenOver, ResourceDemand.NONE, true));
     }
 
     /** True if the demand fits, regardless of any other reason to reject the node. */
     boolean fits(ResourceDemand demand, ResourceDemand takenOver) {
-        return hasResources(demand, takenOver, ResourceDemand.NONE) && allowsAnother(demand, takenOver);
+        return hasResources(demand, takenOver, ResourceDemand.NONE) && findConflict(demand, takenOver).isEmpty();
     }
 
     /** Reserves capacity for a task, and returns the addresses allocated to it. */

@@ -2,12 +2,10 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.node.AgentCompatibility;
+import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.placement.Constraints;
-import dev.mure.spec.placement.Platforms;
-import dev.mure.spec.placement.RequiredDevices;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -28,9 +26,8 @@ import java.util.Optional;
  * @param homeNodeId the node on which the task need not yield to those that {@linkplain CapacityHolds await} capacity:
  *     its only node, or its predecessor's; may be empty
  */
-public record TaskRequirements(ResourceDemand demand, Constraints constraints, Platforms platforms,
-        RequiredDevices devices, NewFields newFields, String onlyNodeId, boolean needsIngress,
-        List<RequiredNetwork> networks, String predecessorNodeId, String homeNodeId) {
+public record TaskRequirements(ResourceDemand demand, NodeSelector selector, NewFields newFields, String onlyNodeId,
+        boolean needsIngress, List<RequiredNetwork> networks, String predecessorNodeId, String homeNodeId) {
 
     public boolean allows(Node node) {
         return onlyNodeId.isEmpty() || onlyNodeId.equals(node.getId());
@@ -41,8 +38,7 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
         TaskSpec spec = revision.getTask();
         EndpointSpec endpoint = service.map(Service::getEndpoint).orElseGet(EndpointSpec::getDefaultInstance);
         return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec),
-                Constraints.of(spec.getPlacement()),
-                Platforms.of(revision), RequiredDevices.of(revision),
+                NodeSelector.of(revision),
                 AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint))
                         .with(AgentCompatibility.requiredFields(service)),
                 onlyNodeId,
@@ -51,12 +47,12 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
 
     /** Returns the requirements for a task that already has its addresses. */
     TaskRequirements withoutNetworks() {
-        return new TaskRequirements(demand, constraints, platforms, devices, newFields, onlyNodeId, needsIngress,
+        return new TaskRequirements(demand, selector, newFields, onlyNodeId, needsIngress,
                 List.of(), "", homeNodeId);
     }
 
     TaskRequirements withHomeNode(String nodeId) {
-        return new TaskRequirements(demand, constraints, platforms, devices, newFields, onlyNodeId, needsIngress,
+        return new TaskRequirements(demand, selector, newFields, onlyNodeId, needsIngress,
                 networks, predecessorNodeId, nodeId);
     }
 

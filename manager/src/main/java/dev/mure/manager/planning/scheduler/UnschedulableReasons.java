@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
+import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.PlacementFailure;
 import dev.mure.manager.state.store.ClusterState;
@@ -46,6 +47,7 @@ final class UnschedulableReasons {
     RejectedNode describe(NodeCapacity capacity, PlacementFailure failure, TaskRequirements requirements,
             ResourceDemand takenOver) {
         Node node = capacity.node();
+        NodeSelector selector = requirements.selector();
         List<ResourceShortage> shortages =
                 failure == PlacementFailure.RESOURCES ? capacity.shortages(requirements, takenOver) : List.of();
         List<String> reasons = switch (failure) {
@@ -55,11 +57,11 @@ final class UnschedulableReasons {
                     .toList();
             case RESOURCES -> shortages.stream().map(ResourceShortage::describeRequest).toList();
             case CONSTRAINTS ->
-                    requirements.constraints().firstUnmetBy(node).map(text -> "not met: " + text).stream().toList();
-            case PLATFORM -> requirements.platforms().firstUnmetBy(node)
+                    selector.constraints().firstUnmetBy(node).map(text -> "not met: " + text).stream().toList();
+            case PLATFORM -> selector.platforms().firstUnmetBy(node)
                     .map(text -> text + ", the node is " + Platforms.formatNodePlatforms(List.of(node))).stream()
                     .toList();
-            case DEVICE -> requirements.devices().firstUnmetBy(node).stream().toList();
+            case DEVICE -> selector.devices().firstUnmetBy(node).stream().toList();
             case UNSUPPORTED -> node.getDescription()
                     .getUnsupportedList()
                     .stream()

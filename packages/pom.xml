@@ -68,7 +68,15 @@
             </goals>
             <phase>prepare-package</phase>
             <configuration>
+              <exportAntProperties>true</exportAntProperties>
               <target>
+                <!-- For dpkg and rpm, a tilde sorts a snapshot before its release. -->
+                <loadfile property="package.version" srcFile="${project.basedir}/../cli/target/mure/lib/version">
+                  <filterchain>
+                    <striplinebreaks />
+                    <replacestring from="-SNAPSHOT" to="~snapshot" />
+                  </filterchain>
+                </loadfile>
                 <ant antfile="${project.basedir}/src/main/layout.xml" inheritAll="true" />
               </target>
             </configuration>
@@ -150,6 +158,12 @@
               <!-- The publisher signs the package. -->
               <skipSigning>true</skipSigning>
               <packageName>mure</packageName>
+              <!-- Without an epoch, the former versions 0.1.0-0.TIMESTAMP would sort after 0.1.0~snapshot. -->
+              <epoch>1</epoch>
+              <version>${package.version}</version>
+              <forceRelease>true</forceRelease>
+              <!-- Like the .deb's, the name has no build number, so that a build replaces the previous file. -->
+              <outputFileName>mure-${project.version}-1.${rpm.architecture}.rpm</outputFileName>
               <architecture>${rpm.architecture}</architecture>
               <targetDir>${project.build.directory}</targetDir>
               <group>System Environment/Daemons</group>

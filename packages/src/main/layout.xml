@@ -102,9 +102,11 @@
     <copy todir="${root}/etc/needrestart/conf.d">
       <fileset dir="${basedir}/src/main/needrestart" />
     </copy>
-    <copy todir="${project.build.directory}/deb">
+    <!-- The previous copy is newer than its source, but has the previous version. -->
+    <copy todir="${project.build.directory}/deb" overwrite="true">
       <fileset dir="${basedir}/src/main/deb" />
     </copy>
     <replace file="${project.build.directory}/deb/control" token="[[architecture]]" value="${deb.architecture}" />
+    <replace file="${project.build.directory}/deb/control" token="[[version]]" value="${package.version}" />
   </target>
 </project>

@@ -76,6 +76,7 @@ rpm() {
     before=$(files)
     # --nodeps, because rpm does not see the installed Debian packages.
     command rpm --root "$rpm_root" --nodeps --install "$PWD"/target/mure-*.rpm
+    assert_package_versions "$rpm_root"
     grep '^mure:' "$rpm_root/etc/passwd"
     assert_caches_are_accepted "$rpm_root/usr/bin/mure"
     diff <(ls src/main/systemd) <(cd "$rpm_root/usr/lib/systemd/system" && ls -d mure*)
@@ -83,6 +84,14 @@ rpm() {
     command rpm --root "$rpm_root" --erase mure
     [ "$before" = "$(files)" ] || fail 'the .rpm left something behind'
     rm -r "$rpm_root"
+}
+
+# Compares the versions of the .deb, and of the .rpm that is installed in $1, with the program's own.
+assert_package_versions() {
+    local version
+    version=$("$1/usr/bin/mure" --version | sed 's/^mure //; s/-SNAPSHOT/~snapshot/')
+    [ "$(dpkg-deb --field "$deb" Version)" = "$version" ] || fail "the .deb's version is not $version"
+    [ "$(command rpm --root "$1" --query --queryformat '%{EVR}' mure)" = "1:$version-1" ] || fail "the .rpm's version is not 1:$version-1"
 }
 
 # The JVM silently ignores a start-up cache if packaging has changed the modification times of the jars.

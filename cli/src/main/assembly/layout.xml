@@ -44,7 +44,13 @@
     <lib name="manager" jar="${basedir}/../manager/target/mure-manager-${project.version}.jar" />
     <lib name="agent" jar="${basedir}/../agent/target/mure-agent-${project.version}.jar" />
     <lib name="cli" jar="${project.build.directory}/mure-cli-${project.version}.jar" />
-    <!-- Not in a jar, where every commit would invalidate the caches. Empty if the sources are no Git checkout. -->
+    <!-- The version and the commit are not in a jar, where every commit would invalidate the caches. -->
+    <exec executable="sh" output="${dist}/lib/version" logError="true" failonerror="true">
+      <arg file="${basedir}/src/main/assembly/version.sh" />
+      <arg file="${basedir}/.." />
+      <arg value="${project.version}" />
+    </exec>
+    <!-- Empty if the sources are no Git checkout. -->
     <exec executable="git" output="${dist}/lib/commit" errorproperty="git.error" failifexecutionfails="false">
       <arg value="--git-dir=${basedir}/../.git" />
       <arg line="log -1 --no-show-signature --abbrev=8" />

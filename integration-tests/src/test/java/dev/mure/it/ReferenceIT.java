@@ -3,6 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.CliResult;
+import dev.mure.lab.Distribution;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
@@ -78,7 +79,16 @@ class ReferenceIT {
     }
 
     @Test
-    void versionShowsTheCommitAndDateByWhichTheUpgradeNotesAreGrouped() {
+    void allProgramsShowTheVersionWithTheBuildNumber() throws IOException {
+        String version = Files.readString(Distribution.ofThisBuild().launcher().resolveSibling("../lib/version"));
+
+        assertThat(mure.run("--version").succeeded()).isEqualTo("mure " + version);
+        assertThat(mure.run("manager", "--version").succeeded()).isEqualTo("Mure " + version);
+        assertThat(mure.run("agent", "--version").succeeded()).isEqualTo("Mure " + version);
+    }
+
+    @Test
+    void versionShowsTheCommitAndItsDate() {
         String commit = Files.exists(Path.of("../.git")) ? "[0-9a-f]{8,} \\(\\d{4}-\\d\\d-\\d\\d\\)" : "unknown";
 
         assertThat(mure.with("MURE_HOST", "unix:///none").run("version").out())

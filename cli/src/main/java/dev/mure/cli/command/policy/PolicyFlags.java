@@ -73,7 +73,7 @@ public enum PolicyFlags {
                 flag("min-healthy", "DURATION",
                         "Time that a new task must stay healthy before its slot is done." + defaultNote("0s")),
                 flag("start-deadline", "DURATION",
-                        "Time for a new task to become healthy, including min-healthy, before it counts as failed."
+                        "Time for a new task to become healthy before it counts as failed. Min-healthy is added."
                                 + defaultNote("5m, also for 0s")),
                 flag("progress-deadline", "DURATION",
                         "If no slot becomes healthy within this time, " + subject

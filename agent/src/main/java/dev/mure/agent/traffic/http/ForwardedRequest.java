@@ -22,6 +22,7 @@ final class ForwardedRequest {
     /** The protocols to which the client asks to switch. */
     final Optional<String> upgrade;
     final Optional<Visitor> visitor;
+    final Optional<StickyTask> stickyTask;
     /** The client's If-None-Match, if the domain compresses. */
     final String cachedEtags;
     private final HttpRequest request;
@@ -36,6 +37,7 @@ final class ForwardedRequest {
         Domain domain = route.site().domain();
         upgrade = ProxyHeaders.requestedUpgrade(request);
         visitor = domain.getSticky() ? Optional.of(Visitor.of(headers)) : Optional.empty();
+        stickyTask = visitor.map(known -> new StickyTask(known, route.site().route().getServiceId(), headers));
         ProxyHeaders.prepareRequest(headers, route, peer);
         upgrade.ifPresent(protocols -> ProxyHeaders.addUpgrade(headers, protocols));
         cachedEtags = domain.getCompress() ? ResponseCompressor.restoreEtags(headers) : "";

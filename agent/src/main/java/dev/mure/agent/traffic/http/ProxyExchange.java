@@ -312,7 +312,7 @@ final class ProxyExchange {
             stream = true;
             proxy.streams(client.channel).add(target.getTaskId(), this);
         }
-        editor.editHead(head, forwarded());
+        editor.editHead(head, forwarded(), target);
         if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
             Objects.requireNonNull(attempt).countError();
         } else {
@@ -376,6 +376,7 @@ final class ProxyExchange {
             // A server may close an idle connection at any time, so only the failure of a new one is its fault.
             if (!Objects.requireNonNull(upstream).isReused()) {
                 countBrokenConnection();
+                forwarded().stickyTask.ifPresent(sticky -> sticky.avoid(target));
             }
             retry();
         } else {

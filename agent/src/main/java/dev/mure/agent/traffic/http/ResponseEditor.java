@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.http.RequestRouter.Routing;
+import dev.mure.v1.RouteTarget;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies a domain's options to one response: headers, the cookie, compression and the access log. */
+/** Applies a domain's options to one response: headers, cookies, compression and the access log. */
 final class ResponseEditor {
     private static final Logger accessLog = LoggerFactory.getLogger("access");
 
@@ -29,10 +30,11 @@ final class ResponseEditor {
     }
 
     /** Edits the head of a task's final response, or of its switch to another protocol. */
-    void editHead(HttpResponse head, ForwardedRequest forwarded) {
+    void editHead(HttpResponse head, ForwardedRequest forwarded, RouteTarget task) {
         status = head.status().code();
         forwarded.route.site().setHeaders(head);
         forwarded.visitor.ifPresent(known -> known.addCookie(head.headers(), forwarded.route.secure()));
+        forwarded.stickyTask.ifPresent(sticky -> sticky.addCookie(head.headers(), task, forwarded.route.secure()));
     }
 
     /** Chooses the encoding of a final response's body. */

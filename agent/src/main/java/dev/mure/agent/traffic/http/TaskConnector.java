@@ -32,7 +32,7 @@ final class TaskConnector {
         UpstreamPool pool = proxy.pool(client.channel);
         ConnectRetry.start(client.channel.eventLoop(), client.connection.port, proxy.loadBalancer,
                 tried -> isWanted.getAsBoolean()
-                        ? proxy.loadBalancer.select(site.domain(), tried, revisions)
+                        ? proxy.loadBalancer.select(site.domain(), tried, revisions, request.stickyTask)
                         : new Selection.Unavailable(),
                 (task, port) -> pool.acquire(task, port, request.protocol(), reuse)
                         .whenComplete((_, failure) -> countIfRefused(task, request.visitor, failure)),

@@ -6,6 +6,7 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.RouteTarget;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,15 @@ public final class LoadBalancer {
 
         /** No task is available or expected. */
         record Unavailable() implements Selection {}
+    }
+
+    /** A client's preference among tasks, which replaces round-robin. */
+    public interface Affinity {
+        /** Returns true for the task that already serves the client. */
+        boolean isPinned(RouteTarget task);
+
+        /** Ranks the other tasks; the highest is selected. */
+        long rank(RouteTarget task);
     }
 
     private record TaskKey(String serviceId, String taskId) {}
@@ -106,7 +116,9 @@ public final class LoadBalancer {
         lock.lock();
         try {
             Destination destination = table.ports().get(port);
-            return destination == null ? new Selection.Unavailable() : select(destination, tried, Optional.empty());
+            return destination == null
+                    ? new Selection.Unavailable()
+                    : select(destination, tried, Optional.empty(), Optional.empty());
         } finally {
             lock.unlock();
         }
@@ -117,18 +129,23 @@ public final class LoadBalancer {
      *
      * @param tried the ids of the tasks that have not accepted it
      * @param preferred tests for the tasks that get the request if any of them can
+     * @param affinity selects among those tasks
      */
-    public Selection select(Domain domain, Set<String> tried, Optional<Predicate<RouteTarget>> preferred) {
+    public Selection select(Domain domain, Set<String> tried, Optional<Predicate<RouteTarget>> preferred,
+            Optional<? extends Affinity> affinity) {
         lock.lock();
         try {
             Optional<Destination> destination = table.destinationOf(domain);
-            return destination.isEmpty() ? new Selection.Unavailable() : select(destination.get(), tried, preferred);
+            return destination.isEmpty()
+                    ? new Selection.Unavailable()
+                    : select(destination.get(), tried, preferred, affinity);
         } finally {
             lock.unlock();
         }
     }
 
-    private Selection select(Destination destination, Set<String> tried, Optional<Predicate<RouteTarget>> preferred) {
+    private Selection select(Destination destination, Set<String> tried, Optional<Predicate<RouteTarget>> preferred,
+            Optional<? extends Affinity> affinity) {
         String serviceId = destination.route().getServiceId();
         if (!penalizedUntil.isEmpty()) {
             long now = System.nanoTime();
@@ -136,9 +153,14 @@ public final class LoadBalancer {
         }
         int counter = roundRobinCounters.merge(serviceId, 1, Integer::sum);
         List<RouteTarget> targets = destination.route().getTargetsList();
-        Function<List<RouteTarget>, Optional<RouteTarget>> selectAmong = candidates -> TargetSelector.select(candidates,
-                counter, candidate -> !tried.contains(candidate.getTaskId()) && isReachable(candidate, destination),
-                candidate -> penalizedUntil.containsKey(candidate.getTaskId()) || isSilent.test(candidate.getNodeId()));
+        Predicate<RouteTarget> eligible = task -> !tried.contains(task.getTaskId()) && isReachable(task, destination);
+        // One refused connection must not move all clients of a task, so each tries its own.
+        Predicate<RouteTarget> failedRecently = task -> isSilent.test(task.getNodeId())
+                || (penalizedUntil.containsKey(task.getTaskId())
+                        && !(affinity.isPresent() && affinity.get().isPinned(task)));
+        Function<List<RouteTarget>, Optional<RouteTarget>> selectAmong = candidates -> affinity.isPresent()
+                ? TargetSelector.select(candidates, affinity.get(), eligible, failedRecently)
+                : TargetSelector.select(candidates, counter, eligible, failedRecently);
         Optional<RouteTarget> target = preferred
                 .map(filter -> targets.stream().filter(filter).filter(task -> !isSilent.test(task.getNodeId()))
                         .toList())
@@ -284,6 +306,13 @@ public final class LoadBalancer {
                 }
             }
             return lastResort;
+        }
+
+        /** Selects by a client's affinity, with the same last resort. */
+        static Optional<RouteTarget> select(List<RouteTarget> targets, Affinity affinity,
+                Predicate<RouteTarget> eligible, Predicate<RouteTarget> failedRecently) {
+            return targets.stream().filter(eligible).max(Comparator.comparing(failedRecently.negate()::test)
+                    .thenComparing(affinity::isPinned).thenComparingLong(affinity::rank));
         }
     }
 }

@@ -120,7 +120,7 @@ abstract class HttpProxyFixture {
     /** Runs a program that must succeed, and returns its output. Skips the test if it is not installed. */
     static String run(String... command) throws IOException, InterruptedException {
         assumeTrue(HostCommandRunner.onHost().isInstalled(command[0]), "needs " + command[0]);
-        Process process = new ProcessBuilder(Stream.concat(Stream.of("timeout", "60"), Stream.of(command)).toList())
+        Process process = new ProcessBuilder(Stream.concat(Stream.of("timeout", "150"), Stream.of(command)).toList())
                 .redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();

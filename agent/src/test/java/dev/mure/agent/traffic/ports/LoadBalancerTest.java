@@ -135,8 +135,12 @@ class LoadBalancerTest {
         assertThat(selectTask("new").port()).isEqualTo(80);
         assertThat(selectTask("old").port()).isEqualTo(2);
         assertThat(balancer.isStillValid(PORT, selectTask("old"))).isTrue();
-        assertThat(((Selection.Target) balancer.select(domain, Set.of("old"), Optional.empty())).port()).isEqualTo(90);
-        assertThat(((Selection.Target) balancer.select(domain, Set.of("new"), Optional.empty())).port()).isEqualTo(4);
+        assertThat(
+                ((Selection.Target) balancer.select(domain, Set.of("old"), Optional.empty(), Optional.empty())).port())
+                .isEqualTo(90);
+        assertThat(
+                ((Selection.Target) balancer.select(domain, Set.of("new"), Optional.empty(), Optional.empty())).port())
+                .isEqualTo(4);
     }
 
     @Test
@@ -145,12 +149,14 @@ class LoadBalancerTest {
         Domain moved = routed.toBuilder().setTarget(90).build();
 
         assertThat(balancer.applyRoutes(table(Route.newBuilder().addDomains(moved).addTargets(target("a"))))).isDone();
-        assertThat(((Selection.Target) balancer.select(routed, Set.of(), Optional.empty())).port()).isEqualTo(90);
+        assertThat(((Selection.Target) balancer.select(routed, Set.of(), Optional.empty(), Optional.empty())).port())
+                .isEqualTo(90);
 
         assertThat(balancer.applyRoutes(table(
                 Route.newBuilder().addDomains(moved.toBuilder().setBasicAuth("users")).addTargets(target("a")))))
                 .isDone();
-        assertThat(balancer.select(routed, Set.of(), Optional.empty())).isEqualTo(new Selection.Unavailable());
+        assertThat(balancer.select(routed, Set.of(), Optional.empty(), Optional.empty()))
+                .isEqualTo(new Selection.Unavailable());
     }
 
     private Selection.Target selectTask(String taskId) {
@@ -180,7 +186,7 @@ class LoadBalancerTest {
     }
 
     @Test
-    void aSilentNodeIsOnlyALastResortEvenForThePreferredRevision() {
+    void aSilentNodeIsOnlyALastResortEvenForThePreferredRevisionOrAPinnedTask() {
         Domain domain = Domain.newBuilder().setName("a.test").setTarget(80).build();
         assertThat(balancer.applyRoutes(table(Route.newBuilder().addDomains(domain).addTargets(target("alive"))
                 .addTargets(target("dead").setNodeId("there").setTrafficAddress("there:7373"))))).isDone();
@@ -190,11 +196,26 @@ class LoadBalancerTest {
         for (Optional<Predicate<RouteTarget>> preferred : List.of(preferDead,
                 Optional.<Predicate<RouteTarget>>empty())) {
             for (int i = 0; i < 2; i++) {
-                assertThat(((Selection.Target) balancer.select(domain, Set.of(), preferred)).target().getTaskId())
+                assertThat(((Selection.Target) balancer.select(domain, Set.of(), preferred, Optional.empty())).target()
+                        .getTaskId())
                         .isEqualTo("alive");
             }
         }
-        assertThat(balancer.select(domain, Set.of("alive"), Optional.empty())).isInstanceOf(Selection.Target.class);
+        LoadBalancer.Affinity pinnedToDead = new LoadBalancer.Affinity() {
+            @Override
+            public boolean isPinned(RouteTarget task) {
+                return task.getTaskId().equals("dead");
+            }
+
+            @Override
+            public long rank(RouteTarget task) {
+                return 0;
+            }
+        };
+        assertThat(((Selection.Target) balancer.select(domain, Set.of(), Optional.empty(), Optional.of(pinnedToDead)))
+                .target().getTaskId()).isEqualTo("alive");
+        assertThat(balancer.select(domain, Set.of("alive"), Optional.empty(), Optional.empty()))
+                .isInstanceOf(Selection.Target.class);
         assertThat(balancer.hasResponsiveTarget(domain)).isTrue();
         silentNodes.add("here");
         assertThat(balancer.hasResponsiveTarget(domain)).isFalse();

@@ -73,9 +73,13 @@ final class ServiceReader {
         errors.run(() -> ServiceKeys.KEYS.fill(namespace.withStackLabel(service)
                 .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings));
         spec.setName(namespace.stack() + '_' + name);
-        errors.run(() -> readMode(deploy.get("mode"), awaited));
+        // Compose's default mode means the same whether or not a file spells it out.
+        YamlValue mode = awaited && deploy.get("mode").text().equals("replicated")
+                ? deploy.get("mode").withNull()
+                : deploy.get("mode");
+        errors.run(() -> readMode(mode, awaited));
         if (!deploy.has("restart_policy")) {
-            errors.run(() -> readRestart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
+            errors.run(() -> readRestart(service.get("restart"), awaited && !mode.isPresent() ? "no" : ""));
         } else if (service.get("restart").text().startsWith("on-failure") && !isJob()
                 && deploy.get("restart_policy").get("condition").textOr("any").equals("any")) {
             warnings.addNoEffect(service.get("restart"),

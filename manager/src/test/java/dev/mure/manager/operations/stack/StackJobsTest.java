@@ -94,6 +94,25 @@ class StackJobsTest {
     }
 
     @Test
+    void aJobIsAwaitedOnlyWhileItHasReplicas() throws Exception {
+        int release = 1;
+        for (int replicas : List.of(0, 1, 0, 1)) {
+            String image = "web:" + ++release;
+            shop.service("setup", "job:1", spec -> job().apply(spec)
+                    .setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(replicas)))
+                    .service("web", image, "setup").deploy();
+            if (replicas > 0) {
+                assertThat(shop.advance(60).runningImages()).contains("setup=job:1").doesNotContain("web=" + image);
+                shop.completeJob("setup");
+            }
+
+            assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+            assertThat(shop.runningImages()).contains("web=" + image).doesNotContain("setup=job:1");
+            assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all()).isEmpty();
+        }
+    }
+
+    @Test
     void aFailedJobDroppedFromTheFilesIsRemovedByTheNextDeployment() throws Exception {
         shop.service("seed", "crash:1", restartingJob(RestartPolicy.Condition.NONE)).deploy();
         shop.runToEnd();

@@ -61,6 +61,8 @@
     <!-- Creating the AOT caches takes a minute, so it is done here instead of on every host. -->
     <exec executable="${home}/bin/mure" failonerror="true">
       <arg value="aot-cache" />
+      <!-- Warnings fail only packages/release, because a busy host causes them. Appends, as a later build may keep the caches. -->
+      <redirector error="${basedir}/target/aot-warnings.log" append="true" alwayslog="true" />
     </exec>
     <fail message="mure aot-cache says above why it made no caches for the packages">
       <condition>

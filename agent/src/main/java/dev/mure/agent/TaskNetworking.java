@@ -3,6 +3,7 @@ package dev.mure.agent;
 import dev.mure.agent.dns.DnsRelays;
 import dev.mure.agent.dns.DnsServer;
 import dev.mure.agent.dns.DnsTable;
+import dev.mure.agent.dns.HostResolvers;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.network.NetworkTable;
 import dev.mure.agent.network.NodeNetworks;
@@ -99,7 +100,10 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private void pollMembership() {
         try {
             while (true) {
-                membership = networks.membership();
+                NetworkMembership polled = networks.membership();
+                membership = polled.getTrouble().isEmpty()
+                        ? polled.toBuilder().addAllUsedAddresses(HostResolvers.forContainers()).build()
+                        : polled;
                 if (membership.getTrouble().isEmpty()) {
                     networks.startMonitoring();
                 }

@@ -12,9 +12,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The host's interfaces and routes, as reported by {@code ip}. Pure. */
-record HostNetworkState(List<Link> links, List<HostRoute> routes) {
+record HostNetworkState(List<Link> links, List<HostRoute> routes, List<String> gateways) {
 
     /** The underlay's MTU if no route reveals it. */
     private static final int DEFAULT_MTU = 1500;
@@ -57,9 +58,13 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
             List<Link> parsed = new ArrayList<>();
             array(links).forEach(link -> parsed.add(link(link.getAsJsonObject())));
             List<HostRoute> parsedRoutes = new ArrayList<>();
-            array(routes).forEach(route -> parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add));
+            List<String> gateways = new ArrayList<>();
+            for (JsonElement route : array(routes)) {
+                parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add);
+                addGateways(route.getAsJsonObject(), gateways);
+            }
             parsedRoutes.removeIf(route -> isRemoved(route.device(), parsed));
-            return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes));
+            return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes), List.copyOf(gateways));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             throw new IOException("can't parse the output of `ip`: " + e.getMessage(), e);
         }
@@ -101,6 +106,15 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
                 : Optional.empty();
     }
 
+    private static void addGateways(JsonObject route, List<String> gateways) {
+        if (route.has("gateway") && !isMureOrLoopback(string(route, "dev"))) {
+            gateways.add(string(route, "gateway"));
+        }
+        if (route.get("nexthops") instanceof JsonArray hops) {
+            hops.forEach(hop -> addGateways(hop.getAsJsonObject(), gateways));
+        }
+    }
+
     private static JsonObject object(JsonObject parent, String name) {
         return parent.get(name) instanceof JsonObject parsed ? parsed : new JsonObject();
     }
@@ -140,6 +154,15 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
                 .filter(route -> route.destination().prefix() >= MIN_FOREIGN_PREFIX
                         && !isMureOrLoopback(route.device()))
                 .toList();
+    }
+
+    /** Returns the host's IPv4 addresses and gateways that no foreign route covers, as with a /32 on a cloud server. */
+    List<String> unroutedAddresses() {
+        List<HostRoute> foreign = foreignRoutes();
+        return Stream.concat(hostAddresses().stream(), gateways.stream())
+                .filter(address -> !address.startsWith("127.")).flatMap(address -> AddressRange.parse(address).stream())
+                .filter(address -> foreign.stream().noneMatch(route -> route.destination().contains(address)))
+                .map(address -> address.address(0)).distinct().toList();
     }
 
     /** True for Mure's interfaces and for loopback. */

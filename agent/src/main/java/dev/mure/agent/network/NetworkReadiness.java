@@ -57,6 +57,7 @@ final class NetworkReadiness implements AutoCloseable {
                 }
             }
             return NetworkMembership.newBuilder().addAllRanges(ranges).addAllOutdatedNetworkIds(outdated)
+                    .addAllUsedAddresses(host.unroutedAddresses())
                     .setMtu(mtu.orElseGet(() -> host.meshMtu(List.of())))
                     .setPublicKey(ByteString.copyFrom(MeshKey.open(settings.keyFile()).publicKey()))
                     .build();

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the desired network state of a node, computed from the mesh and routes that managers send. */
 class DataPathTest {
 
-    private static final HostNetworkState EMPTY_HOST = new HostNetworkState(List.of(), List.of());
+    private static final HostNetworkState EMPTY_HOST = new HostNetworkState(List.of(), List.of(), List.of());
 
     private static DataPath dataPath(int node, Mesh mesh, Route... routes) {
         return DataPath.of(new NetworkTable(mesh, List.of(routes)), "node" + node, "mure-wg", EMPTY_HOST);

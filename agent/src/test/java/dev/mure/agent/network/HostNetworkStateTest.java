@@ -87,4 +87,18 @@ class HostNetworkStateTest {
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> HostNetworkState.parse("Usage: ip", "[]"))
                 .withMessageStartingWith("can't parse the output of `ip`");
     }
+
+    @Test
+    void findsAddressesAndGatewaysThatNoRouteCovers() throws IOException {
+        String routes = """
+                [{"dst": "default", "gateway": "10.64.0.1", "dev": "eth0", "flags": ["onlink"]},
+                 {"dst": "default", "table": "7", "nexthops": [{"gateway": "10.65.0.1", "dev": "eth0"},
+                                                               {"gateway": "198.51.100.9", "dev": "eth1"}]},
+                 {"dst": "198.51.100.0/24", "dev": "eth1"}]
+                """;
+
+        assertThat(HostNetworkState.parse(LINKS, routes).unroutedAddresses()).containsExactly("192.0.2.1", "10.64.0.1",
+                "10.65.0.1");
+        assertThat(host().unroutedAddresses()).isEmpty();
+    }
 }

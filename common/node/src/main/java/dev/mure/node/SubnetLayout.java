@@ -16,7 +16,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
     public static final int MAX_PREFIX = 26;
 
     /** The smallest range in which an attachable network carries 250 tasks on each of 120 nodes. */
-    public static final int ATTACHABLE_PREFIX = 16;
+    public static final int LARGE_PREFIX = 16;
 
     private static final int ATTACHABLE_NODE_PREFIX = 23;
     /** Virtual IPs get a sixteenth of the range, at most a /20. */
@@ -45,7 +45,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
 
     /** Returns the layout for a new network that stores its layout. */
     public static SubnetLayout forNew(AddressRange range, boolean attachable) {
-        int node = attachable && range.prefix() <= ATTACHABLE_PREFIX
+        int node = attachable && range.prefix() <= LARGE_PREFIX
                 ? Math.min(evenPrefix(range), ATTACHABLE_NODE_PREFIX)
                 : evenPrefix(range);
         int virtual = Math.max(range.prefix() + VIRTUAL_IP_SHARE_BITS, MIN_VIRTUAL_IP_PREFIX);

@@ -19,6 +19,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure node ls}. */
@@ -27,7 +28,7 @@ final class NodeList implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(
                 FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the nodes of the cluster."),
-                        "id, name, role"))
+                        "id, name, role, status"))
                 .aliases("list")
                 .build();
     }
@@ -36,11 +37,16 @@ final class NodeList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
-        FilterFlag filters = new FilterFlag(flags, "id", "name", "role");
+        FilterFlag filters = new FilterFlag(flags, "id", "name", "role", "status");
         List<String> roles = filters.valuesOf("role");
         for (String role : roles) {
             if (!role.equals("manager") && !role.equals("worker")) {
                 throw Flags.invalid("--filter role", role, "manager or worker");
+            }
+        }
+        for (String status : filters.valuesOf("status")) {
+            if (Stream.of("ready", "down", "unknown").noneMatch(status::equalsIgnoreCase)) {
+                throw Flags.invalid("--filter status", status, "ready, down or unknown");
             }
         }
         ListNodesRequest request =
@@ -50,7 +56,8 @@ final class NodeList implements Command {
         ListNodesResponse response = invocation.client().call(request, ListNodesResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         for (NodeView node : response.getNodesList()) {
-            if (roles.isEmpty() || roles.contains(NodeDocument.isManager(node.getNode()) ? "manager" : "worker")) {
+            if ((roles.isEmpty() || roles.contains(NodeDocument.isManager(node.getNode()) ? "manager" : "worker"))
+                    && filters.allows("status", DockerText.of(node.getNode().getState())::equalsIgnoreCase)) {
                 nodes.add(node);
             }
         }

@@ -5,14 +5,20 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.spec.AddressPool;
+import dev.mure.v1.AddressPoolSettings;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetJoinTokenRequest;
 import dev.mure.v1.GetJoinTokenResponse;
+import dev.mure.v1.UpdateSwarmRequest;
+import dev.mure.v1.UpdateSwarmResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure swarm init}. */
@@ -26,12 +32,13 @@ final class SwarmInit implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NodeFlags.declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.",
-                "",
-                "Starts the services of the installed package, a manager and an agent, now and at every boot."))
+        FlagSpecs specs = NodeFlags
+                .declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.",
+                        "",
+                        "Starts the services of the installed package, a manager and an agent, now and at every boot."))
                 .flag("--autolock",
-                        "Managers must be unlocked after each start, with a key that 'mure swarm unlock-key' prints.")
-                .build();
+                        "Managers must be unlocked after each start, with a key that 'mure swarm unlock-key' prints.");
+        return AddressPoolFlags.declare(specs).build();
     }
 
     @Override
@@ -42,6 +49,11 @@ final class SwarmInit implements Command {
             throw new CliUsageException(
                     "'swarm init' applies to this machine, but --host, MURE_HOST or a context selects another"
                             + " manager: remove that setting");
+        }
+        Optional<AddressPoolSettings> pool = AddressPoolFlags.parse(flags);
+        Optional<String> problem = pool.flatMap(AddressPool.DEFAULT::findProblem);
+        if (problem.isPresent()) {
+            throw new CliUsageException(problem.get());
         }
         List<String> firstStartOptions = new ArrayList<>(List.of("--init"));
         if (flags.isSet("--autolock")) {
@@ -54,6 +66,8 @@ final class SwarmInit implements Command {
             invocation.warn(services.engineWarnings());
         }
 
+        String addresses = pool.map(settings -> setPool(settings, invocation))
+                .orElse("Address pool: " + AddressPool.DEFAULT);
         var cluster = invocation.client().call(GetClusterRequest.getDefaultInstance(),
                 GetClusterResponse.getDefaultInstance());
         var token = invocation.client().call(
@@ -69,6 +83,24 @@ final class SwarmInit implements Command {
                 To add a manager to this swarm, run 'mure swarm join-token manager' and follow the instructions.
 
                 """.formatted(cluster.getLeaderId(), JoinCommandText.forPackage(token)));
+        invocation.out().append("""
+                %s
+                If the nodes must reach other hosts in this pool, change it before you deploy: see 'mure help networks'.
+                """.formatted(addresses));
         return ExitCode.OK;
+    }
+
+    /** Returns the description of the pool and its limits. */
+    private static String setPool(AddressPoolSettings settings, Invocation invocation) {
+        UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder().setRequest(invocation.newRequestId(0));
+        request.getSwarmUpdateBuilder().setAddressPool(settings);
+        try {
+            return String.join("\n", invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance())
+                    .getAddressLimitsList());
+        } catch (CommandException e) {
+            invocation.warn(List.of("the swarm is initialized, but still needs its pool: use 'mure swarm update "
+                    + AddressPoolFlags.POOL + " CIDR'"));
+            throw e;
+        }
     }
 }

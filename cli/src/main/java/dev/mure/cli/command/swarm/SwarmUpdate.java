@@ -21,6 +21,7 @@ import dev.mure.v1.SetTaskHistoryLimitResponse;
 import dev.mure.v1.UpdateSwarmRequest;
 import dev.mure.v1.UpdateSwarmResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
@@ -58,7 +59,7 @@ final class SwarmUpdate implements Command {
                 .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
                 .value(HISTORY_LIMIT_FLAG, "N",
                         "Number of tasks retained per slot, 0 to 1000 (default 5). With 0, no logs are saved either.");
-        return DomainSettingsFlags.declare(specs).build();
+        return DomainSettingsFlags.declare(AddressPoolFlags.declare(specs)).build();
     }
 
     @Override
@@ -68,22 +69,22 @@ final class SwarmUpdate implements Command {
         Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
         Optional<LogLimits> logLimits = logLimits(flags);
         boolean updatesSwarm = flags.has(HOST_ACCESS_FLAG) || flags.has(PRUNE_IMAGES_FLAG)
-                || flags.has(NODE_GRACE_FLAG) || domainSettings.isPresent() || logLimits.isPresent();
+                || flags.has(NODE_GRACE_FLAG) || domainSettings.isPresent() || logLimits.isPresent()
+                || AddressPoolFlags.parse(flags).isPresent();
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG) && !updatesSwarm) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
                     + ", " + LOG_RETENTION_FLAG + ", " + LOG_SIZE_FLAG + ", " + NODE_GRACE_FLAG + ", "
                     + PRUNE_IMAGES_FLAG
                     + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
-                    + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");
+                    + ", " + AddressPoolFlags.POOL + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");
         }
         OptionalInt history =
                 flags.has(HISTORY_LIMIT_FLAG)
                         ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
                         : OptionalInt.empty();
-        if (updatesSwarm) {
-            updateSwarm(invocation, domainSettings, logLimits);
-        }
+        List<String> addressLimits =
+                updatesSwarm ? updateSwarm(invocation, domainSettings, logLimits).getAddressLimitsList() : List.of();
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
         }
@@ -105,6 +106,7 @@ final class SwarmUpdate implements Command {
                     RotateDataKeyResponse.getDefaultInstance());
         }
         invocation.out().append("Swarm updated.\n");
+        addressLimits.forEach(line -> invocation.out().append(line).append('\n'));
         if (showUnlockKey) {
             invocation.out().append(UnlockText.of(
                     invocation.client()
@@ -114,7 +116,7 @@ final class SwarmUpdate implements Command {
         return ExitCode.OK;
     }
 
-    private static void updateSwarm(Invocation invocation, Optional<DomainSettingsUpdate> domainSettings,
+    private static UpdateSwarmResponse updateSwarm(Invocation invocation, Optional<DomainSettingsUpdate> domainSettings,
             Optional<LogLimits> logLimits) {
         UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder().setRequest(invocation.newRequestId(0));
         if (invocation.flags().has(HOST_ACCESS_FLAG)) {
@@ -129,7 +131,8 @@ final class SwarmUpdate implements Command {
         }
         logLimits.ifPresent(request.getSwarmUpdateBuilder()::setLogLimits);
         domainSettings.ifPresent(request.getSwarmUpdateBuilder()::setDomainSettings);
-        invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance());
+        AddressPoolFlags.parse(invocation.flags()).ifPresent(request.getSwarmUpdateBuilder()::setAddressPool);
+        return invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance());
     }
 
     /** Returns zero for {@code never}. The user cannot type zero, which reads like "at once". */

@@ -78,6 +78,10 @@ class NodeListTest extends TestWithManager {
         mure("node", "ls", "-f", "id=v", "-f", "name=h1");
         assertThat(ListNodesRequest.parseFrom(manager.bodies("ListNodes").getLast()))
                 .isEqualTo(ListNodesRequest.newBuilder().addIds("v").addNames("h1").build());
+        assertThat(mure("node", "ls", "-q", "-f", "status=down").out()).isEqualTo("rlf6m6n8vwkb3rpiggi9mb6vx\n");
+        assertThat(mure("node", "ls", "--format", "{{.Hostname}}", "-f", "status=Ready", "-f", "status=unknown").out())
+                .isEqualTo("h1\nh2\nh3\n");
+        assertThat(mure("node", "ls", "-f", "status=gone").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(mure("node", "ls", "-f", "role=boss").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     }
 

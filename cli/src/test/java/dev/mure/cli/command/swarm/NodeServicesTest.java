@@ -15,6 +15,12 @@ import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.node.CommandResult;
+import dev.mure.v1.AddressPoolSettings;
+import dev.mure.v1.GetClusterResponse;
+import dev.mure.v1.GetJoinTokenResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.UpdateSwarmRequest;
+import dev.mure.v1.UpdateSwarmResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,6 +49,7 @@ class NodeServicesTest {
 
     private final List<String> calls = new ArrayList<>();
     private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private String failing = "";
     private String status = "";
     private NodeServices.ProcessRunner managerStart = _ -> new CommandResult(0, "", "");
@@ -136,6 +143,36 @@ class NodeServicesTest {
         assertThat(errors.toString(StandardCharsets.UTF_8).contains("installed as a snap")).isEqualTo(warns);
     }
 
+    @Test
+    void initRejectsASmallPoolBeforeItChangesAnything() {
+        assertThatThrownBy(() -> run(new SwarmInit(host()), "--default-addr-pool", "10.20.0.0/18"))
+                .hasMessageContaining("10.20.0.0/18 is too small");
+
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void initSetsAndPrintsThePool() throws IOException {
+        Path socket = Files.createDirectories(root.resolve("var/lib/mure")).resolve("mure.sock");
+        try (StubHttpManager manager = StubHttpManager.onUnixSocket(socket)) {
+            manager.respond("GetCluster", GetClusterResponse.getDefaultInstance());
+            manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+            manager.respond("GetJoinToken", GetJoinTokenResponse.getDefaultInstance());
+            manager.respond("UpdateSwarm", UpdateSwarmResponse.newBuilder().addAddressLimits("the limits").build());
+
+            run(new SwarmInit(host()));
+            run(new SwarmInit(host()), "--default-addr-pool", "10.1.0.0/16,10.2.0.0/16", "--default-addr-pool",
+                    "10.3.0.0/16", "--default-addr-pool-mask-length", "22");
+
+            AddressPoolSettings sent = UpdateSwarmRequest.parseFrom(manager.bodies("UpdateSwarm").getFirst())
+                    .getSwarmUpdate().getAddressPool();
+            assertThat(sent.getRangesList()).containsExactly("10.1.0.0/16", "10.2.0.0/16", "10.3.0.0/16");
+            assertThat(sent.getMaskLength()).isEqualTo(22);
+        }
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .containsSubsequence("Address pool: 10.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16\n", "the limits\n");
+    }
+
     private void join(String... flags) {
         List<String> arguments = new ArrayList<>(List.of("--token", "CLUSTER-SECRET", "m"));
         arguments.addAll(List.of(flags));
@@ -220,11 +257,14 @@ class NodeServicesTest {
 
     private void run(Command command, String... arguments) {
         Flags flags = new Flags(new CommandLine(command.spec()).parseArgs(arguments));
-        CliEnvironment environment = new CliEnvironment(InputStream.nullInputStream(), System.out,
-                new PrintStream(errors, true, StandardCharsets.UTF_8),
-                Map.of("HOME", root.toString(), "MURE_DATA_DIR", root.resolve("var/lib/mure").toString()),
-                TimeSource.SYSTEM, () -> "", Screen.NONE, InterruptHooks.NONE);
-        command.run(new Invocation(flags, List.of(), null, environment));
+        CliEnvironment environment =
+                new CliEnvironment(InputStream.nullInputStream(), new PrintStream(output, true, StandardCharsets.UTF_8),
+                        new PrintStream(errors, true, StandardCharsets.UTF_8),
+                        Map.of("HOME", root.toString(), "MURE_DATA_DIR", root.resolve("var/lib/mure").toString()),
+                        TimeSource.SYSTEM, () -> "", Screen.NONE, InterruptHooks.NONE);
+        Invocation invocation = new Invocation(flags, List.of(), null, environment);
+        command.run(invocation);
+        invocation.out().flush();
     }
 
     @Test

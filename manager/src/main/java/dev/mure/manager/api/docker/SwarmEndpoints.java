@@ -8,6 +8,7 @@ import dev.mure.docker.SwarmSettings;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.docker.SwarmMembership;
 import dev.mure.node.template.TemplateObject;
+import dev.mure.spec.AddressPool;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
@@ -84,6 +85,7 @@ final class SwarmEndpoints {
                 : request.call(ControlGrpc.getGetSwarmStatusMethod(),
                         GetSwarmStatusRequest.newBuilder().setOwnView(true).build()).getCertificateLifetime();
         RootView root = root(request);
+        AddressPool pool = AddressPool.of(cluster.getAddressPool());
         return new TemplateObject()
                 .put("ID", cluster.getImportedSwarmId().isEmpty() ? cluster.getId() : cluster.getImportedSwarmId())
                 .put("Version", new TemplateObject().put("Index", cluster.getMeta().getVersion()))
@@ -105,8 +107,8 @@ final class SwarmEndpoints {
                                 new TemplateObject().put("HeartbeatPeriod", DispatcherHeartbeat.shown(cluster))))
                 .put("TLSInfo", TlsInfo.of(root))
                 .put("RootRotationInProgress", root.getReplacing())
-                .put("DefaultAddrPool", null)
-                .put("SubnetSize", 0)
+                .put("DefaultAddrPool", List.copyOf(pool.toSettings().getRangesList()))
+                .put("SubnetSize", pool.networkPrefix())
                 .put("DataPathPort", 0);
     }
 

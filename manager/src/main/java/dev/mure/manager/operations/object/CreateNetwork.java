@@ -12,6 +12,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
 import dev.mure.node.Mtu;
 import dev.mure.node.SubnetLayout;
+import dev.mure.spec.AddressPool;
 import dev.mure.spec.ObjectValidation;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.CreateNetworkRequest;
@@ -47,28 +48,44 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
                     "network " + request.getName() + " already exists: use another name");
         }
-        Optional<NamedObject> removed = pending.objects(KindCase.NETWORK).stream().filter(this::canRestore).findFirst();
+        AllocatedRanges allocated = AllocatedRanges.of(pending);
+        Optional<NamedObject> removed = pending.objects(KindCase.NETWORK).stream()
+                .filter(existing -> canRestore(existing) && !isOutgrown(pending, allocated, existing.getNetwork()))
+                .findFirst();
         if (removed.isPresent()) {
             Network network = removed.get().getNetwork();
             return result(pending, removed.get().getId(), network, List.of(), List.of());
         }
-        AllocatedRanges allocated = AllocatedRanges.of(pending);
         Optional<String> noLayoutReason = NetworkLayouts.unsupportedReason(pending);
-        AddressRange range = allocateRange(allocated, noLayoutReason.isEmpty());
+        boolean attachable = request.getNetwork().getAttachable();
+        Optional<AddressRange> given = givenRange(allocated);
+        AllocatedRanges withMesh = given.map(allocated::with).orElse(allocated).withMesh(given.isEmpty())
+                .orElseThrow(() -> noFreeRange(allocated));
+        boolean large = noLayoutReason.isEmpty() && (attachable || NetworkLayouts.needsLargeRange(pending));
+        AddressRange range = given.or(() -> withMesh.freeForNetwork(large)).orElseThrow(() -> noFreeRange(allocated));
         List<Mutation> mutations = new ArrayList<>();
-        if (cluster.getMeshSubnet().isEmpty()) {
-            AddressRange mesh =
-                    allocated.with(range, "").freeForMesh()
-                            .orElseThrow(() -> noFreeRange("for node-to-node traffic"));
-            mutations.add(Mutation.newBuilder()
-                    .setPutCluster(cluster.toBuilder().setMeshSubnet(mesh.toString()))
-                    .build());
+        if (!withMesh.mesh().equals(cluster.getMeshSubnet())) {
+            mutations.add(
+                    Mutation.newBuilder().setPutCluster(cluster.toBuilder().setMeshSubnet(withMesh.mesh())).build());
         }
         Network.Builder network = settings().setSubnet(range.toString());
+        SubnetLayout layout = new SubnetLayout(range);
         if (noLayoutReason.isEmpty()) {
-            network.setLayout(NetworkLayouts.forNew(range, network.getAttachable()));
+            layout = given.isPresent()
+                    ? SubnetLayout.forNew(range, attachable)
+                    : NetworkLayouts.forAllocated(pending, allocated.pool(), range, attachable);
+            network.setLayout(NetworkLayouts.toStored(layout));
         }
-        return result(pending, id, network.build(), mutations, capacityWarning(range, noLayoutReason));
+        return result(pending, id, network.build(), mutations,
+                capacityWarning(pending, allocated.pool(), layout, noLayoutReason));
+    }
+
+    /** True if a removed network no longer suits the pool or the cluster's size, which may be why it was removed. */
+    private boolean isOutgrown(ClusterState pending, AllocatedRanges allocated, Network removed) {
+        boolean tooSmall = NetworkLayouts.subnetLayout(removed)
+                .filter(layout -> layout.maxNodes() < NetworkLayouts.wantedNodes(pending)).isPresent();
+        return request.getNetwork().getSubnet().isEmpty() && allocated.freeForNetwork(false).isPresent()
+                && (tooSmall || !allocated.pool().contains(removed.getSubnet()));
     }
 
     /**
@@ -89,20 +106,25 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                 .addAllOptions(sortedByKey(request.getNetwork().getOptionsList()));
     }
 
-    private List<String> capacityWarning(AddressRange range, Optional<String> noLayoutReason) {
+    private List<String> capacityWarning(ClusterState pending, AddressPool pool, SubnetLayout layout,
+            Optional<String> noLayoutReason) {
         if (!request.getNetwork().getSubnet().isEmpty()) {
             return List.of();
         }
-        SubnetLayout layout = new SubnetLayout(range);
         String network = "network " + request.getName();
         if (noLayoutReason.isPresent()) {
             return List.of(network + " has virtual IPs for " + layout.maxServices() + " services only, because "
                     + noLayoutReason.get() + ": for more, create it again when all nodes run this version");
         }
-        return request.getNetwork().getAttachable() && range.prefix() > SubnetLayout.ATTACHABLE_PREFIX
+        boolean scarce = pool.maskLength() == 0 && layout.range().prefix() > SubnetLayout.LARGE_PREFIX;
+        if (layout.maxNodes() < NetworkLayouts.wantedNodes(pending)) {
+            return List.of(network + " has addresses for " + layout.maxNodes() + " nodes only"
+                    + (scarce ? ", because few ranges are free" : "") + ": for more, give it a larger subnet");
+        }
+        return request.getNetwork().getAttachable() && scarce
                 ? List.of(network + " carries " + layout.taskAddressIndexes(1, true).count()
                         + " tasks per node only, because few"
-                        + " ranges are free: for more, give it a /" + SubnetLayout.ATTACHABLE_PREFIX + " subnet")
+                        + " ranges are free: for more, give it a /" + SubnetLayout.LARGE_PREFIX + " subnet")
                 : List.of();
     }
 
@@ -133,14 +155,10 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                 .toList();
     }
 
-    private AddressRange allocateRange(AllocatedRanges allocated, boolean withLayout) throws RejectedException {
+    private Optional<AddressRange> givenRange(AllocatedRanges allocated) throws RejectedException {
         String subnet = request.getNetwork().getSubnet();
         if (subnet.isEmpty()) {
-            Optional<AddressRange> large =
-                    withLayout && request.getNetwork().getAttachable()
-                            ? allocated.freeForAttachable()
-                            : Optional.empty();
-            return large.or(allocated::freeForNetwork).orElseThrow(() -> noFreeRange("of 16384 addresses"));
+            return Optional.empty();
         }
         String network = "network " + request.getName() + ": ";
         AddressRange range = AddressRange.parse(subnet).orElseThrow();
@@ -149,13 +167,13 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
             throw new RejectedException(RejectedException.Kind.INVALID,
                     network + range + " overlaps " + overlap.get().description());
         }
-        return range;
+        return Optional.of(range);
     }
 
-    private RejectedException noFreeRange(String description) {
+    private RejectedException noFreeRange(AllocatedRanges allocated) {
         return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + request.getName()
-                + ": no range " + description
-                + " is free on all nodes: remove unused networks, or give a smaller --subnet");
+                + ": no range of the pool " + allocated.pool() + " is free on all nodes: remove unused networks, give a"
+                + " smaller --subnet, or set a larger pool with 'mure swarm update --default-addr-pool'");
     }
 
     private static List<Label> sortedByKey(List<Label> labels) {

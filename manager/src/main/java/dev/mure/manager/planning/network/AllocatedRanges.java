@@ -2,7 +2,9 @@ package dev.mure.manager.planning.network;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
+import dev.mure.node.NodeAddress;
 import dev.mure.node.SubnetLayout;
+import dev.mure.spec.AddressPool;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.NamedObject;
@@ -10,7 +12,6 @@ import dev.mure.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Tracks the address ranges that are in use in a cluster, and finds free ranges. */
@@ -23,11 +24,6 @@ public final class AllocatedRanges {
      */
     public record Allocation(AddressRange range, String description) {}
 
-    /** The pools to allocate from, in order. Some companies use all of 10.0.0.0/8, so there are fallbacks. */
-    private static final List<AddressRange> POOLS =
-            Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(AllocatedRanges::parseRange).toList();
-    private static final int NETWORK_PREFIX = 18;
-    private static final int MESH_PREFIX = 20;
     private static final int RESERVED_LARGE_RANGES = 8;
     private static final List<Allocation> SPECIAL_PURPOSE =
             List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which is not routable"),
@@ -35,29 +31,40 @@ public final class AllocatedRanges {
                     new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, the link-local range"),
                     new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, the multicast and reserved range"));
 
+    private final ClusterState state;
+    private final AddressPool pool;
     private final List<Allocation> allocations;
+    private final String mesh;
 
-    private AllocatedRanges(List<Allocation> allocations) {
+    private AllocatedRanges(ClusterState state, AddressPool pool, List<Allocation> allocations, String mesh) {
+        this.state = state;
+        this.pool = pool;
         this.allocations = allocations;
+        this.mesh = mesh;
     }
 
     public static AllocatedRanges of(ClusterState state) {
+        return of(state, AddressPool.of(state.cluster().orElseGet(Cluster::getDefaultInstance).getAddressPool()));
+    }
+
+    public static AllocatedRanges of(ClusterState state, AddressPool pool) {
         List<Allocation> allocations = new ArrayList<>(SPECIAL_PURPOSE);
         for (NamedObject network : state.objects(NamedObject.KindCase.NETWORK)) {
             AddressRange.parse(network.getNetwork().getSubnet())
                     .ifPresent(range -> allocations.add(new Allocation(range, range + " of network " + network.getName()
                             + (network.getSuperseded() ? ", which is removed once its last task has stopped" : ""))));
         }
-        state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
+        String mesh = state.cluster().map(Cluster::getMeshSubnet).orElse("");
+        AddressRange.parse(mesh)
                 .ifPresent(
                         range -> allocations.add(new Allocation(range, range + ", used for node-to-node traffic")));
         state.nodes().forEach(node -> allocations.addAll(ofHost(node)));
-        return new AllocatedRanges(allocations);
+        return new AllocatedRanges(state, pool, allocations, mesh);
     }
 
     /**
-     * Returns the ranges to which a node's host has its own routes. A default route does not count, because every more
-     * specific route takes precedence over it.
+     * Returns the ranges to which a node's host has its own routes, and the addresses that it needs. A default route
+     * does not count, because every more specific route takes precedence over it.
      */
     static List<Allocation> ofHost(Node node) {
         List<Allocation> allocations = new ArrayList<>();
@@ -67,13 +74,45 @@ public final class AllocatedRanges {
                     .ifPresent(parsed -> allocations.add(new Allocation(parsed,
                             parsed + " (" + range.getInterface() + ") on " + node.getName())));
         }
+        List<String> addresses = new ArrayList<>(node.getDescription().getNetworks().getUsedAddressesList());
+        for (String endpoint : List.of(node.getDescription().getTrafficAddress(), node.getManager().getGrpcAddress())) {
+            NodeAddress.parse(endpoint).ifPresent(address -> addresses.add(address.host()));
+        }
+        for (String address : addresses) {
+            AddressRange.parse(address).ifPresent(parsed -> allocations
+                    .add(new Allocation(parsed,
+                            address + ", an address, gateway or name server of " + node.getName())));
+        }
         return allocations;
     }
 
+    public AddressPool pool() {
+        return pool;
+    }
+
+    /** Returns the mesh's subnet; empty if there is none yet. */
+    public String mesh() {
+        return mesh;
+    }
+
     /** Returns a copy with one more allocated range. */
-    public AllocatedRanges with(AddressRange range, String description) {
-        return new AllocatedRanges(
-                Stream.concat(Stream.of(new Allocation(range, description)), allocations.stream()).toList());
+    public AllocatedRanges with(AddressRange range) {
+        return new AllocatedRanges(state, pool,
+                Stream.concat(Stream.of(new Allocation(range, range.toString())), allocations.stream()).toList(), mesh);
+    }
+
+    /**
+     * Returns a copy in which the mesh has a subnet; empty if none is free. A mesh outside the pool moves only while
+     * there is no network, because containers have their name servers in it.
+     *
+     * @param withNetwork true if a new subnet must leave space for a network
+     */
+    public Optional<AllocatedRanges> withMesh(boolean withNetwork) {
+        if (pool.contains(mesh) || !(mesh.isEmpty() || state.objects(NamedObject.KindCase.NETWORK).isEmpty())) {
+            return Optional.of(this);
+        }
+        return pool.freeForMesh(used(), withNetwork)
+                .map(range -> new AllocatedRanges(state, pool, with(range).allocations, range.toString()));
     }
 
     /** Returns an allocation that overlaps the range, if any. */
@@ -81,39 +120,26 @@ public final class AllocatedRanges {
         return allocations.stream().filter(allocation -> allocation.range().overlaps(range)).findFirst();
     }
 
-    /** Returns the first free range for a network. */
-    public Optional<AddressRange> freeForNetwork() {
-        return free(NETWORK_PREFIX).findFirst();
-    }
-
     /**
-     * Returns the first free large range for an attachable network; empty if only those reserved for smaller networks
-     * remain.
+     * Returns the first free range for a network.
+     *
+     * @param large true to prefer a large range, unless the pool has a mask length or needs its last ones for smaller
+     *     networks
      */
-    public Optional<AddressRange> freeForAttachable() {
-        List<AddressRange> free = free(SubnetLayout.ATTACHABLE_PREFIX).limit(RESERVED_LARGE_RANGES + 1).toList();
-        return free.size() > RESERVED_LARGE_RANGES ? Optional.of(free.getFirst()) : Optional.empty();
+    public Optional<AddressRange> freeForNetwork(boolean large) {
+        boolean spared = large && pool.maskLength() == 0
+                && pool.free(SubnetLayout.LARGE_PREFIX, used()).count() > RESERVED_LARGE_RANGES;
+        return pool.free(spared ? SubnetLayout.LARGE_PREFIX : pool.networkPrefix(), used()).findFirst();
     }
 
-    private Stream<AddressRange> free(int prefix) {
-        return POOLS.stream().flatMap(pool -> subnets(pool, prefix, false)).filter(this::isFree);
+    /** Returns the number of networks that can get a range as large as this result of {@link #freeForNetwork}. */
+    public long countLike(AddressRange range) {
+        return pool.free(range.prefix(), used()).count()
+                - (range.prefix() == pool.networkPrefix() ? 0 : RESERVED_LARGE_RANGES);
     }
 
-    /**
-     * Returns a free range for the mesh, searching from the end of each pool so that the ranges of networks stay
-     * contiguous.
-     */
-    public Optional<AddressRange> freeForMesh() {
-        return POOLS.stream().flatMap(pool -> subnets(pool, MESH_PREFIX, true)).filter(this::isFree).findFirst();
-    }
-
-    private boolean isFree(AddressRange range) {
-        return overlapping(range).isEmpty();
-    }
-
-    private static Stream<AddressRange> subnets(AddressRange pool, int prefix, boolean fromEnd) {
-        int count = 1 << (prefix - pool.prefix());
-        return IntStream.range(0, count).mapToObj(i -> pool.subnet(prefix, fromEnd ? count - 1 - i : i));
+    private List<AddressRange> used() {
+        return allocations.stream().map(Allocation::range).distinct().toList();
     }
 
     private static AddressRange parseRange(String text) {

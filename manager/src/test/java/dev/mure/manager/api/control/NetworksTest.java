@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
@@ -28,6 +30,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.UpdateSwarmRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -219,5 +222,146 @@ class NetworksTest {
                 .isThrownBy(() -> control
                         .removeNetwork(RemoveNetworkRequest.newBuilder().setNetwork("web").build()))
                 .withMessage("NOT_FOUND: network web not found");
+    }
+
+    private void addMeshNodes(int count) {
+        for (int i = 1; i <= count; i++) {
+            addMeshNode("n" + i, "192.0.2.1", List.of());
+        }
+    }
+
+    private void addMeshNode(String node, String address, List<String> usedAddresses) {
+        OpenSession.Builder session = OpenSession.newBuilder().setNodeId(node).setSessionId(node).setManagerId("m1");
+        session.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT).setTrafficAddress(address + ":7373")
+                .getNetworksBuilder().setPublicKey(ByteString.copyFromUtf8(node)).addAllUsedAddresses(usedAddresses);
+        state.apply(NodeMutations.node(node), Mutation.newBuilder().setOpenSession(session).build());
+    }
+
+    private List<String> setPool(String ranges, int maskLength) {
+        UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder();
+        request.getSwarmUpdateBuilder().getAddressPoolBuilder().addAllRanges(List.of(ranges.split(" ")))
+                .setMaskLength(maskLength);
+        return control.updateSwarm(request.build()).getAddressLimitsList();
+    }
+
+    private String mesh() {
+        return state.current().cluster().orElseThrow().getMeshSubnet();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+             100 | 10 |  0 | false | 18 | 25 |
+             100 | 10 |  0 | true  | 16 | 23 |
+             101 | 10 |  0 | false | 16 | 24 |
+             101 | 10 |  0 | true  | 16 | 24 |
+             160 | 10 |  0 | false | 16 | 24 |
+             161 | 10 |  0 | false | 16 | 25 |
+             500 | 10 |  0 | false | 16 | 26 |
+            1300 | 10 |  0 | false | 16 | 27 | 1920 nodes only
+             200 | 14 |  0 | false | 18 | 25 | 120 nodes only, because few ranges are free
+             200 | 10 | 20 | false | 20 | 26 | 60 nodes only
+               3 | 10 | 24 | true  | 24 | 28 |
+            """)
+    void sizesANetworkForTheCluster(int nodes, int poolPrefix, int maskLength, boolean attachable, int prefix,
+            int nodePrefix, String warning) {
+        addMeshNodes(nodes);
+        setPool("10.128.0.0/" + poolPrefix, maskLength);
+
+        CreateNetworkResponse response = control.createNetwork(CreateNetworkRequest.newBuilder().setName("web")
+                .setNetwork(Network.newBuilder().setAttachable(attachable)).build());
+
+        assertThat(subnet("web")).isEqualTo("10.128.0.0/" + prefix);
+        assertThat(list("web").getFirst().getNetwork().getLayout().getNodePrefix()).isEqualTo(nodePrefix);
+        assertThat(response.getWarningsList()).isEqualTo(warning == null
+                ? List.of()
+                : List.of("network web has addresses for " + warning + ": for more, give it a larger subnet"));
+        assertThat(mesh()).endsWith("/20");
+    }
+
+    @Test
+    void theDefaultPoolHasLargeRangesForManyStacks() {
+        addMeshNodes(200);
+
+        assertThat(setPool("10.64.0.0/10 172.16.0.0/12 192.168.0.0/16", 0)).endsWith("Free ranges for networks: 72",
+                "A new network gets a /16: 480 nodes with 125 tasks each, and 4094 services");
+
+        assertThat(state.current().cluster().orElseThrow().hasAddressPool()).as("would raise the level").isFalse();
+        for (int i = 1; i <= 73; i++) {
+            assertThat(subnet(create("net" + i, ""))).endsWith(i <= 72 ? "/16" : "/18");
+        }
+    }
+
+    @Test
+    void aPoolAppliesToNewRangesAndMovesTheMeshOnceNoNetworkIsLeft() {
+        create("old", "");
+
+        assertThat(setPool("172.20.0.0/16", 24)).containsExactly("Address pool: 172.20.0.0/16",
+                "Free ranges for networks: 256",
+                "A new network gets a /24: 15 nodes with 13 tasks each, and 14 services",
+                "Still outside the pool: old, node-to-node traffic (10.127.240.0/20); see 'mure help networks'");
+        create("new", "");
+        assertThat(List.of(subnet("old"), subnet("new"), mesh())).containsExactly("10.64.0.0/18", "172.20.0.0/24",
+                "10.127.240.0/20");
+
+        remove("old");
+        remove("new");
+        create("old", "");
+        assertThat(List.of(subnet("old"), mesh())).containsExactly("172.20.0.0/24", "172.20.240.0/20");
+    }
+
+    @Test
+    void aRemovedNetworkIsNotRestoredOutsideThePoolOrForTooFewNodes() {
+        create("moved", "");
+        setPool("10.128.0.0/10", 0);
+        create("grown", "");
+        list().forEach(network -> state
+                .apply(Mutation.newBuilder().setPutObject(network.toBuilder().setSuperseded(true)).build()));
+
+        assertThat(subnet(create("moved", ""))).isEqualTo("10.128.64.0/18");
+        addMeshNodes(101);
+        assertThat(subnet(create("grown", ""))).isEqualTo("10.129.0.0/16");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.1.0.0/18 10.2.0.0/20,0,10.1.0.0/18,10.2.0.0/20",
+        "10.1.0.0/20 10.2.0.0/24,24,10.2.0.0/24,10.1.0.0/20"})
+    void theSmallestPoolHoldsTheMeshAndOneNetwork(String ranges, int maskLength, String network, String mesh) {
+        assertThat(setPool(ranges, maskLength)).contains("Free ranges for networks: 1");
+
+        assertThat(subnet(create("web", ""))).isEqualTo(network);
+        assertThat(mesh()).isEqualTo(mesh);
+        assertThat(setPool(ranges, maskLength)).as("repeated").contains("Free ranges for networks: 0");
+        assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(() -> create("db", ""))
+                .withMessageContaining("no range of the pool 10.1.0.0/");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            10.1.0.0/18             |  0 | too small for node-to-node traffic (a /20) and one network (a /18)
+            10.1.0.0/20             | 24 | too small
+            10.1.0.0/16             | 12 | too small
+            10.1.0.0/16             | 27 | the mask length must be from /8 to /26
+            10.1.0.0/16             | -1 | the mask length must be from /8 to /26
+            fd00::/48               |  0 | "fd00::/48" is not an IPv4 range
+            0.0.0.0/0               |  0 | is not an IPv4 range from /8 to /26
+            10.0.0.0/8 10.1.0.0/16  |  0 | 10.1.0.0/16 overlaps another of its ranges
+            172.17.0.0/16           |  0 | because it overlaps 172.17.0.0/16 (docker0) on h2
+            127.0.0.0/8             |  0 | the loopback range
+            """)
+    void refusesAnUnusablePool(String ranges, int maskLength, String message) {
+        addNodeWithSubnet("h2", "docker0", "172.17.0.0/16");
+
+        assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(() -> setPool(ranges, maskLength))
+                .withMessageContaining(message);
+    }
+
+    @Test
+    void avoidsTheAddressesGatewaysAndNameServersOfNodes() {
+        addMeshNode("h2", "10.64.0.7", List.of("10.64.64.1", "10.127.255.253"));
+
+        assertThat(subnet(create("web", ""))).isEqualTo("10.64.128.0/18");
+        assertThat(mesh()).isEqualTo("10.127.224.0/20");
+        assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(() -> create("db", "10.64.64.0/24"))
+                .withMessageEndingWith("overlaps 10.64.64.1, an address, gateway or name server of h2");
     }
 }

@@ -50,7 +50,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
             state = NextState.of(state, stepMutations, nowMillis);
         }
         return new DecisionResult<>(mutations, Optional.empty(),
-                UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+                UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations))
+                        .addAllAddressLimits(update.hasAddressPool() ? SetAddressPool.describeLimits(state) : List.of())
+                        .build());
     }
 
     private List<Decision<?>> steps(ClusterState pending) {
@@ -72,6 +74,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         }
         if (update.hasNodeGrace()) {
             steps.add((Decision<Boolean>) (state, _) -> setNodeGrace(state));
+        }
+        if (update.hasAddressPool()) {
+            steps.add(new SetAddressPool(update.getAddressPool()));
         }
         if (update.hasLogLimits()) {
             steps.add((Decision<Boolean>) (state, _) -> setLogLimits(state));

@@ -29,6 +29,7 @@ import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
+import dev.mure.spec.AddressPool;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.CredentialFile;
@@ -56,6 +57,7 @@ import dev.mure.v1.Leadership;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
+import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Notification;
@@ -430,6 +432,20 @@ class ManagerStoredFormatsTest {
     void readsTheRecordOfAFoundVolume() throws Exception {
         try (InputStream in = resource("found.volume")) {
             assertThat(VolumeRecords.foundNodeId(NamedObject.parseFrom(in))).contains("n1");
+        }
+    }
+
+    @Test
+    void readsTheAddressPoolAndAMembership() throws Exception {
+        try (InputStream cluster = resource("address-pool.cluster");
+                InputStream node = resource("shut-out.membership")) {
+            AddressPool pool = AddressPool.of(Cluster.parseFrom(cluster).getAddressPool());
+            NetworkMembership membership = NetworkMembership.parseFrom(node);
+
+            assertThat(pool).hasToString("10.200.0.0/16");
+            assertThat(pool.networkPrefix()).isEqualTo(22);
+            assertThat(membership.getUsedAddressesList()).containsExactly("10.64.0.2");
+            assertThat(membership.getWantsLowerNumber()).isTrue();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the real launcher on a fake JDK, because a real training run takes a minute. */
 @EnabledOnOs(OS.LINUX)
@@ -32,8 +35,9 @@ class DistributionTest {
                     demo)
                         echo demo >>"$MURE_JAVA_HOME/training-runs"
                         for main in cli.Mure manager.ManagerMain agent.AgentMain; do
-                            touch "$MURE_AOT_RECORD/dev.mure.$main.1"
+                            echo classes >"$MURE_AOT_RECORD/dev.mure.$main.$$"
                         done
+                        eval "${END_OF_DEMO:-}"
                         ;;
                     -XX:AOTCache=*/cache) echo classes >"${argument#*=}" ;;
                 esac
@@ -42,12 +46,7 @@ class DistributionTest {
 
     @Test
     void concurrentCallersShareOneTrainingRun(@TempDir Path home, @TempDir Path jdk) throws Exception {
-        write(home.resolve("bin/mure"), Files.readString(Path.of("../cli/src/main/dist/bin/mure")));
-        for (String file : List.of("build", "cli.classpath", "manager.classpath", "agent.classpath")) {
-            write(home.resolve("lib").resolve(file), "1\n");
-        }
-        write(jdk.resolve("bin/java"), FAKE_JAVA);
-        write(jdk.resolve("release"), "JAVA_VERSION=25\n");
+        install(home, jdk);
 
         Callable<Distribution> prepare = () -> Distribution.in(home, Map.of("MURE_JAVA_HOME", jdk.toString()));
         ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
@@ -62,6 +61,32 @@ class DistributionTest {
         assertThat(jdk.resolve("training-runs")).hasContent("demo");
         assertThat(home.resolve("lib").toFile().list()).contains("cli-25-1.aot", "manager-25-1.aot", "agent-25-1.aot");
         assertThat(home.resolve("bin").toFile().list()).containsExactly("mure");
+    }
+
+    /** The fake manager writes no recording, like one that is killed. */
+    @ParameterizedTest
+    @CsvSource({"exit 0, false", "exit 1, true", "bin/mure manager, true"})
+    void anIncompleteTrainingWarnsButKeepsItsCaches(String endOfDemo, boolean warns, @TempDir Path home,
+            @TempDir Path jdk) throws Exception {
+        install(home, jdk);
+        ProcessBuilder builder = new ProcessBuilder("bin/mure", "aot-cache").directory(home.toFile());
+        builder.environment().putAll(Map.of("MURE_JAVA_HOME", jdk.toString(), "END_OF_DEMO", endOfDemo));
+
+        Process launcher = builder.start();
+
+        assertThat(new String(launcher.getErrorStream().readAllBytes(), UTF_8).strip())
+                .matches(warns ? "mure: the training run above was incomplete.*" : "");
+        assertThat(launcher.waitFor()).isZero();
+        assertThat(home.resolve("lib").toFile().list((_, name) -> name.contains(".aot"))).hasSize(3);
+    }
+
+    private static void install(Path home, Path jdk) throws IOException {
+        write(home.resolve("bin/mure"), Files.readString(Path.of("../cli/src/main/dist/bin/mure")));
+        for (String file : List.of("build", "cli.classpath", "manager.classpath", "agent.classpath")) {
+            write(home.resolve("lib").resolve(file), "1\n");
+        }
+        write(jdk.resolve("bin/java"), FAKE_JAVA);
+        write(jdk.resolve("release"), "JAVA_VERSION=25\n");
     }
 
     private static void write(Path file, String content) throws IOException {

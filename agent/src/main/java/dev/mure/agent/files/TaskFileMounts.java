@@ -1,6 +1,7 @@
 package dev.mure.agent.files;
 
 import com.google.protobuf.ByteString;
+import dev.mure.node.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -13,13 +14,11 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,7 +101,7 @@ public final class TaskFileMounts implements AutoCloseable {
             return;
         }
         Path staging = root.resolve("." + taskId);
-        delete(staging);
+        Directories.deleteTree(staging);
         createDirectory(staging);
         for (Map.Entry<String, Entry> file : files.entrySet()) {
             Path path = Path.of(file.getKey());
@@ -164,7 +163,7 @@ public final class TaskFileMounts implements AutoCloseable {
 
     /** Removes a task's directory. Idempotent. */
     public void delete(String taskId) throws IOException {
-        delete(directoryOf(taskId));
+        Directories.deleteTree(directoryOf(taskId));
         writtenTaskIds.remove(taskId);
     }
 
@@ -177,19 +176,8 @@ public final class TaskFileMounts implements AutoCloseable {
             for (Path directory : directories) {
                 String taskId = directory.getFileName().toString().replaceFirst("^\\.", "");
                 if (!liveTaskIds.contains(taskId) && !writtenTaskIds.contains(taskId)) {
-                    delete(directory);
+                    Directories.deleteTree(directory);
                 }
-            }
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
             }
         }
     }
@@ -198,7 +186,7 @@ public final class TaskFileMounts implements AutoCloseable {
     @Override
     public synchronized void close() {
         try {
-            if (Files.isDirectory(root) && isEmpty()) {
+            if (Files.isDirectory(root) && Directories.list(root).isEmpty()) {
                 if (ownsMount && Tmpfs.isMounted(root)) {
                     Tmpfs.unmount(root);
                 }
@@ -206,12 +194,6 @@ public final class TaskFileMounts implements AutoCloseable {
             }
         } catch (IOException | UncheckedIOException e) {
             log.debug("{} stays", root, e);
-        }
-    }
-
-    private boolean isEmpty() throws IOException {
-        try (Stream<Path> entries = Files.list(root)) {
-            return entries.findAny().isEmpty();
         }
     }
 

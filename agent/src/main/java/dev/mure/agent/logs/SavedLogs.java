@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.features.ProtoTime;
 import dev.mure.features.SavedLogLimits;
+import dev.mure.node.Directories;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ListSavedLogs;
@@ -38,7 +39,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,7 +110,7 @@ public final class SavedLogs implements AutoCloseable {
 
     /** Takes over the files of a release that saved only the logs of failed tasks. */
     private void moveIn(Path older) throws IOException {
-        for (Path file : list(older)) {
+        for (Path file : Directories.list(older)) {
             createDirectory();
             Files.move(file, directory.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
         }
@@ -118,7 +118,7 @@ public final class SavedLogs implements AutoCloseable {
     }
 
     private void load() throws IOException {
-        for (Path file : list(directory)) {
+        for (Path file : Directories.list(directory)) {
             String name = file.getFileName().toString();
             if (name.endsWith(GAP_SUFFIX)) {
                 gapsByService.put(name.substring(0, name.length() - GAP_SUFFIX.length()),
@@ -129,15 +129,6 @@ public final class SavedLogs implements AutoCloseable {
             }
         }
         updateServiceIds();
-    }
-
-    private static List<Path> list(Path parent) throws IOException {
-        if (!Files.isDirectory(parent)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(parent)) {
-            return files.toList();
-        }
     }
 
     private void createDirectory() throws IOException {

@@ -2,6 +2,7 @@ package dev.mure.node;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -22,15 +23,16 @@ public final class Directories {
         }
     }
 
+    /** Deletes recursively, without following links. */
     public static void deleteTree(Path directory) throws IOException {
         for (Path path : tree(directory)) {
-            Files.delete(path);
+            Files.deleteIfExists(path);
         }
     }
 
     /** Returns the directory and everything below it, deepest first. */
     static List<Path> tree(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
+        if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             return List.of();
         }
         try (Stream<Path> paths = Files.walk(directory)) {

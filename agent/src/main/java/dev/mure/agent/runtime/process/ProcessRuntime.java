@@ -21,6 +21,7 @@ import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.images.PushedImageProvider;
+import dev.mure.node.Directories;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.PortConfig;
@@ -457,7 +458,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     private void deleteUnfinished() throws IOException {
         try (var entries = Files.newDirectoryStream(tasksDirectory, ".*")) {
             for (Path entry : entries) {
-                TaskDirectory.delete(entry);
+                Directories.deleteTree(entry);
             }
         }
     }

@@ -5,6 +5,7 @@ import com.google.gson.JsonParseException;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.node.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -14,10 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,7 +64,7 @@ record TaskDirectory(Path path) {
     /** Atomically creates the directory with its plan. */
     void create(ProcessPlan plan) throws IOException {
         Path temporary = path.resolveSibling("." + path.getFileName() + ".new");
-        delete(temporary);
+        Directories.deleteTree(temporary);
         Files.createDirectories(temporary);
         Files.writeString(temporary.resolve(PLAN_FILE), new Gson().toJson(plan));
         Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
@@ -169,21 +168,9 @@ record TaskDirectory(Path path) {
     void delete() throws IOException {
         if (exists()) {
             Path trash = path.resolveSibling("." + path.getFileName() + ".removed");
-            delete(trash);
+            Directories.deleteTree(trash);
             Files.move(path, trash, StandardCopyOption.ATOMIC_MOVE);
-            delete(trash);
-        }
-    }
-
-    /** Deletes a directory recursively, without following links. */
-    static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
+            Directories.deleteTree(trash);
         }
     }
 

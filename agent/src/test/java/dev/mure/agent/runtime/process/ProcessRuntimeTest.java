@@ -20,6 +20,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.task.probe.SampleProbes;
 import dev.mure.agent.task.probe.ScriptedServer;
 import dev.mure.agent.task.probe.TaskProber;
+import dev.mure.node.Directories;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
@@ -99,7 +100,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             oldRuntime.start(leftover);
             await().atMost(TIMEOUT).until(() -> oldRuntime.logs(leftover, 1).contains("ready"));
             if (wiped) {
-                TaskDirectory.delete(stateDirectory(old));
+                Directories.deleteTree(stateDirectory(old));
             }
             ContainerRuntime newRuntime = wiped ? runtime : openTracked(old);
             NeighbourContainer found = newRuntime.listNeighbours(scope).stream()

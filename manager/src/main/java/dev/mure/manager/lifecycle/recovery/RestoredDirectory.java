@@ -10,6 +10,7 @@ import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
+import dev.mure.node.Directories;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.CredentialFile;
@@ -21,15 +22,14 @@ import dev.mure.v1.ClusterTrust;
 import java.io.IOException;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /**
  * Writes the data directory of the first manager of a restored cluster. All or nothing: a failure leaves no files
@@ -61,7 +61,7 @@ public final class RestoredDirectory {
         if (Files.exists(path) && !Files.isDirectory(path)) {
             throw new StartupException(path + " is not a directory");
         }
-        if (!listEntries().isEmpty()) {
+        if (!Directories.list(path).isEmpty()) {
             throw new StartupException(path + " is not empty: specify an empty directory with --data-dir");
         }
     }
@@ -75,11 +75,13 @@ public final class RestoredDirectory {
     public String write(ClusterState saved, String nodeName, RandomGenerator random, Instant now, Duration timeout)
             throws StartupException, RaftStartException, IOException {
         CertificateAuthority authority = parseCa(saved);
-        boolean createsDirectory = !Files.exists(path);
+        boolean createsDirectory = !Files.exists(path, LinkOption.NOFOLLOW_LINKS);
         try {
             return write(saved, authority, nodeName, random, now, timeout);
         } catch (StartupException | RaftStartException | IOException | RuntimeException e) {
-            cleanUp(createsDirectory);
+            for (Path created : createsDirectory ? List.of(path) : Directories.list(path)) {
+                Directories.deleteTree(created);
+            }
             throw e;
         }
     }
@@ -115,28 +117,6 @@ public final class RestoredDirectory {
                     trust.getRootKey().toByteArray());
         } catch (GeneralSecurityException e) {
             throw new StartupException("the backup does not contain a certificate authority: " + e.getMessage());
-        }
-    }
-
-    private List<Path> listEntries() throws IOException {
-        if (!Files.isDirectory(path)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(path)) {
-            return files.toList();
-        }
-    }
-
-    private void cleanUp(boolean includingDirectory) throws IOException {
-        if (!Files.isDirectory(path)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(path)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                if (includingDirectory || !file.equals(path)) {
-                    Files.delete(file);
-                }
-            }
         }
     }
 }

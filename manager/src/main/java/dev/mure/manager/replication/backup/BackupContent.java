@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Timestamp;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.replication.raft.disk.SnapshotRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.UnsupportedEntryException;
 import dev.mure.v1.BackupHeader;
@@ -17,7 +18,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Instant;
 import java.util.Iterator;
-import java.util.NoSuchElementException;
 
 /**
  * Reads and writes the content of a backup, format 1: a {@link SnapshotHeader} without the Raft position, then the
@@ -79,7 +79,7 @@ public final class BackupContent {
         CodedInputStream coded = CodedInputStream.newInstance(in, BUFFER_BYTES);
         try {
             SnapshotHeader snapshot = SnapshotHeader.parseFrom(coded.readByteArray());
-            ClusterState state = ClusterState.restore(snapshot, new RecordIterator(coded, snapshot.getRecords()));
+            ClusterState state = SnapshotRecords.restore(snapshot, coded, SnapshotRecord::parseFrom);
             coded.resetSizeCounter();
             if (!coded.isAtEnd() || !matches(header, state)) {
                 throw new IOException("is damaged: its content does not match its header");
@@ -87,8 +87,6 @@ public final class BackupContent {
             return state;
         } catch (InvalidProtocolBufferException e) {
             throw new IOException("is damaged: " + e.getMessage(), e);
-        } catch (UnreadableRecordException e) {
-            throw e.cause;
         }
     }
 
@@ -104,51 +102,5 @@ public final class BackupContent {
     private static boolean matches(BackupHeader header, ClusterState state) {
         return state.cluster().filter(cluster -> cluster.getId().equals(header.getClusterId())).isPresent()
                 && state.index() == header.getIndex();
-    }
-
-    /** Reads records lazily, so that the whole content is never in memory alongside the state. */
-    private static final class RecordIterator implements Iterator<SnapshotRecord> {
-
-        private final CodedInputStream in;
-        private long remaining;
-
-        RecordIterator(CodedInputStream in, long count) {
-            this.in = in;
-            remaining = count;
-        }
-
-        @Override
-        public boolean hasNext() {
-            return remaining > 0;
-        }
-
-        @Override
-        public SnapshotRecord next() {
-            if (!hasNext()) {
-                throw new NoSuchElementException();
-            }
-            remaining--;
-            try {
-                in.resetSizeCounter();
-                return SnapshotRecord.parseFrom(in.readByteArray());
-            } catch (InvalidProtocolBufferException e) {
-                throw new UnreadableRecordException(new IOException("is damaged: " + e.getMessage(), e));
-            } catch (IOException e) {
-                throw new UnreadableRecordException(e);
-            }
-        }
-    }
-
-    /** Carries an {@link IOException} out of the iterator. */
-    private static final class UnreadableRecordException extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        private final IOException cause;
-
-        UnreadableRecordException(IOException cause) {
-            super(cause.getMessage(), cause);
-            this.cause = cause;
-        }
     }
 }

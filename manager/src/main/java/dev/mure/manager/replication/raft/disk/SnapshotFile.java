@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
@@ -28,7 +29,6 @@ import java.nio.file.StandardOpenOption;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Iterator;
-import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -123,11 +123,9 @@ public final class SnapshotFile {
                         + header.getRaftIndex() + ", which does not match its name");
             }
             keys.add(SnapshotCipher.unwrapKeys(header, keys.ring()));
-            return ClusterState.restore(header,
-                    new RecordIterator(coded, header, cipher(header, headerBytes, keys.ring())));
+            Optional<SnapshotCipher> cipher = cipher(header, headerBytes, keys.ring());
+            return SnapshotRecords.restore(header, coded, stored -> decode(stored, header, cipher));
         } catch (InvalidProtocolBufferException | IntegrityException e) {
-            throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
-        } catch (UnreadableRecordException e) {
             throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
         }
     }
@@ -157,56 +155,14 @@ public final class SnapshotFile {
         }
     }
 
-    /** Reads records lazily, so that the whole file is never in memory. */
-    private static final class RecordIterator implements Iterator<SnapshotRecord> {
-
-        private final CodedInputStream in;
-        private final SnapshotHeader header;
-        private final Optional<SnapshotCipher> cipher;
-        private long remaining;
-
-        RecordIterator(CodedInputStream in, SnapshotHeader header, Optional<SnapshotCipher> cipher) {
-            this.in = in;
-            this.header = header;
-            this.cipher = cipher;
-            remaining = header.getRecords();
+    private static SnapshotRecord decode(byte[] stored, SnapshotHeader header, Optional<SnapshotCipher> cipher)
+            throws IOException {
+        Envelope envelope = Envelope.parseFrom(stored);
+        EntryCodec.requireSupportedFormat(envelope, "a record of the snapshot");
+        if (envelope.getKeyId() != header.getKeyId()) {
+            throw new IntegrityException("a record of the snapshot has a different key than its header specifies");
         }
-
-        @Override
-        public boolean hasNext() {
-            return remaining > 0;
-        }
-
-        @Override
-        public SnapshotRecord next() {
-            if (!hasNext()) {
-                throw new NoSuchElementException();
-            }
-            remaining--;
-            try {
-                in.resetSizeCounter();
-                Envelope envelope = Envelope.parseFrom(in.readByteArray());
-                EntryCodec.requireSupportedFormat(envelope, "a record of the snapshot");
-                if (envelope.getKeyId() != header.getKeyId()) {
-                    throw new IntegrityException(
-                            "a record of the snapshot has a different key than its header specifies");
-                }
-                return SnapshotRecord.parseFrom(cipher.isPresent()
-                        ? cipher.get().open(envelope.getPayload())
-                        : envelope.getPayload());
-            } catch (IOException e) {
-                throw new UnreadableRecordException(e);
-            }
-        }
-    }
-
-    /** Carries an {@link IOException} out of the iterator. */
-    private static final class UnreadableRecordException extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        UnreadableRecordException(IOException cause) {
-            super(cause.getMessage(), cause);
-        }
+        ByteString payload = envelope.getPayload();
+        return SnapshotRecord.parseFrom(cipher.isPresent() ? cipher.get().open(payload) : payload);
     }
 }

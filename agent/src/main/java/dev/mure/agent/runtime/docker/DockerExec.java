@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
 import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.docker.LogFrameDecoder.Frame;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -11,16 +12,22 @@ import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import dev.mure.v1.TerminalSize;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +42,7 @@ final class DockerExec implements RunningCommand {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final int MAX_HEAD_BYTES = 16 << 10;
     private static final int BUFFER_BYTES = 1 << 15;
-    private static final int FRAME_HEADER_BYTES = 8;
-    private static final int STDERR_STREAM = 2;
+    private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] (\\d{3})");
     /** Detaching cannot be turned off, and the default keys begin with Ctrl-P, which shells use. */
     private static final String DETACH_KEYS = "ctrl-%5E,ctrl-_,ctrl-%5E,ctrl-%40";
     private static final int SIGKILL_EXIT_CODE = 137;
@@ -49,9 +55,10 @@ final class DockerExec implements RunningCommand {
     /** True if the id is that of a container, whose exit code the task's supervision observes. */
     private final boolean mainProcess;
     private final SocketChannel channel;
-    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
-    /** Unread bytes of the current frame. */
-    private int frameRemaining;
+    private final InputStream in;
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+    /** Unread bytes of the current frame. A terminal's output has no frames. */
+    private long frameRemaining;
     private boolean stderrFrame;
     private Optional<String> startError = Optional.empty();
 
@@ -62,6 +69,8 @@ final class DockerExec implements RunningCommand {
         this.id = id;
         this.terminal = terminal;
         this.channel = channel;
+        this.in = new BufferedInputStream(Channels.newInputStream(channel));
+        this.frameRemaining = terminal ? Long.MAX_VALUE : 0;
     }
 
     /**
@@ -109,7 +118,7 @@ final class DockerExec implements RunningCommand {
                         + "/attach?stream=1&stdout=1&stderr=1&stdin=" + command.getInput() + "&detachKeys="
                         + DETACH_KEYS, "");
                 return attached;
-            } catch (IOException | EngineApiException e) {
+            } catch (Exception e) {
                 attached.close();
                 throw e;
             }
@@ -127,36 +136,46 @@ final class DockerExec implements RunningCommand {
         return SocketChannel.open(new InetSocketAddress(uri.getHost(), uri.getPort()));
     }
 
-    private void upgrade(String path, String body) throws IOException, EngineApiException {
+    private void upgrade(String path, String body)
+            throws IOException, EngineApiException, ContainerRuntimeException, InterruptedException {
         write(ByteBuffer.wrap(("POST " + path + " HTTP/1.1\r\nHost: docker\r\nContent-Type: application/json\r\n"
                 + "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
                 .getBytes(StandardCharsets.US_ASCII)));
-        StringBuilder head = new StringBuilder();
-        while (head.indexOf("\r\n\r\n") < 0) {
-            if (head.length() > MAX_HEAD_BYTES || !fillBuffer()) {
-                throw new IOException("its response is not HTTP");
-            }
-            head.append((char) (buffer.get() & 0xff));
+        // Only the response has a timeout: the command may then be silent for any time.
+        Matcher statusLine =
+                STATUS_LINE.matcher(engine.call(mainProcess ? "attach" : "exec", REQUEST_TIMEOUT, _ -> readHead()));
+        if (!statusLine.lookingAt()) {
+            throw new IOException("its response is not HTTP");
         }
-        int status = Integer.parseInt(head.substring("HTTP/1.1 ".length(), "HTTP/1.1 ".length() + 3));
+        int status = Integer.parseInt(statusLine.group(1));
         if (status != 101 && status != 200) {
-            StringBuilder reason = new StringBuilder();
-            while (buffer.hasRemaining()) {
-                reason.append((char) (buffer.get() & 0xff));
+            throw EngineConnection.parseError(status,
+                    new String(in.readNBytes(in.available()), StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Returns the head of the response; empty if it is incomplete. */
+    private String readHead() {
+        StringBuilder head = new StringBuilder();
+        try {
+            for (int next = in.read(); next >= 0 && head.length() <= MAX_HEAD_BYTES; next = in.read()) {
+                if (head.append((char) next).indexOf("\r\n\r\n") >= 0) {
+                    return head.toString();
+                }
             }
-            throw EngineConnection.parseError(status, reason.toString());
+            return "";
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @Override
     public TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException {
-        if ((!terminal && frameRemaining == 0 && !nextFrame()) || !fillBuffer()) {
+        int count = fillBuffer();
+        if (count < 0) {
             return mainProcess ? TaskOutput.newBuilder().setExitCode(0).build() : readExitCode();
         }
-        byte[] data = new byte[terminal ? buffer.remaining() : Math.min(frameRemaining, buffer.remaining())];
-        buffer.get(data);
-        frameRemaining -= terminal ? 0 : data.length;
-        ByteString chunk = ByteString.copyFrom(data);
+        ByteString chunk = ByteString.copyFrom(buffer, 0, count);
         if (chunk.startsWith(START_ERROR_PREFIX)) {
             startError = Optional.of(chunk.toStringUtf8());
         }
@@ -165,31 +184,19 @@ final class DockerExec implements RunningCommand {
                 : TaskOutput.newBuilder().setData(chunk).build();
     }
 
-    private boolean nextFrame() throws IOException {
-        byte[] header = new byte[FRAME_HEADER_BYTES];
+    /** Reads the output that has arrived, up to the end of a frame. Returns -1 at the end of the output. */
+    private int fillBuffer() throws IOException {
         while (frameRemaining == 0) {
-            for (int i = 0; i < header.length; i++) {
-                if (!fillBuffer()) {
-                    return false;
-                }
-                header[i] = buffer.get();
+            Frame frame = LogFrameDecoder.nextFrame(in).orElse(null);
+            if (frame == null) {
+                return -1;
             }
-            stderrFrame = header[0] == STDERR_STREAM;
-            frameRemaining = ByteBuffer.wrap(header).getInt(4);
+            stderrFrame = frame.isStderr();
+            frameRemaining = frame.length();
         }
-        return true;
-    }
-
-    private boolean fillBuffer() throws IOException {
-        while (!buffer.hasRemaining()) {
-            buffer.clear();
-            int count = channel.read(buffer);
-            buffer.flip();
-            if (count < 0) {
-                return false;
-            }
-        }
-        return true;
+        int count = in.read(buffer, 0, (int) Math.min(frameRemaining, buffer.length));
+        frameRemaining -= Math.max(0, count);
+        return count;
     }
 
     /**

@@ -1,12 +1,11 @@
 package dev.mure.agent.runtime.docker;
 
 import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.docker.LogFrameDecoder.Frame;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,8 +24,6 @@ import java.util.Optional;
  */
 final class LogChunkReader {
 
-    private static final int HEADER_BYTES = 8;
-    private static final int STDERR_STREAM = 2;
     /** Length at which the engine splits lines into chunks. */
     private static final int SPLIT_BYTES = 16 << 10;
     /** Includes the timestamp and details that precede the text. */
@@ -37,13 +34,13 @@ final class LogChunkReader {
     private boolean framed;
 
     LogChunkReader(InputStream in) {
-        this.in = new PushbackInputStream(in, HEADER_BYTES);
+        this.in = new PushbackInputStream(in, LogFrameDecoder.HEADER_BYTES);
     }
 
     /** Returns the next chunk; empty at the end of the log. */
     Optional<LogLine> next() throws IOException {
         if (!formatDetected) {
-            byte[] header = in.readNBytes(HEADER_BYTES);
+            byte[] header = in.readNBytes(LogFrameDecoder.HEADER_BYTES);
             if (header.length == 0) {
                 return Optional.empty();
             }
@@ -60,19 +57,18 @@ final class LogChunkReader {
     }
 
     private Optional<LogLine> readFrame() throws IOException {
-        byte[] header = in.readNBytes(HEADER_BYTES);
-        if (header.length < HEADER_BYTES || LogFrameDecoder.isEngineError(header)) {
+        Frame frame = LogFrameDecoder.nextFrame(in).orElse(null);
+        if (frame == null || frame.isEngineError()) {
             return Optional.empty();
         }
-        int length = new DataInputStream(new ByteArrayInputStream(header, 4, 4)).readInt();
-        if (length < 0 || length > MAX_CHUNK_BYTES) {
-            throw new IOException("the engine's log has a chunk of " + Integer.toUnsignedLong(length) + " bytes");
+        if (frame.length() > MAX_CHUNK_BYTES) {
+            throw new IOException("the engine's log has a chunk of " + frame.length() + " bytes");
         }
-        byte[] chunk = in.readNBytes(length);
-        if (chunk.length < length) {
+        byte[] chunk = in.readNBytes((int) frame.length());
+        if (chunk.length < frame.length()) {
             throw new EOFException("the engine's log ended unexpectedly");
         }
-        return Optional.of(parse(chunk, chunk.length, header[0] == STDERR_STREAM));
+        return Optional.of(parse(chunk, chunk.length, frame.isStderr()));
     }
 
     /** Reads an unframed chunk. A chunk of a split line has no terminator; the next chunk follows immediately. */

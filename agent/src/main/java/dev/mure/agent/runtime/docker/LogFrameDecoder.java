@@ -2,12 +2,13 @@ package dev.mure.agent.runtime.docker;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Decodes the engine's multiplexed format for a container's two output streams: frames of stream number, length and
@@ -15,7 +16,11 @@ import java.util.List;
  */
 final class LogFrameDecoder {
 
+    record Frame(boolean isStderr, boolean isEngineError, long length) {}
+
+    static final int HEADER_BYTES = 8;
     private static final int STREAM_BYTES = 4;
+    private static final int STDERR_STREAM = 2;
     /** The stream number of an error from the engine itself, which terminates the log. */
     private static final int ENGINE_ERROR_STREAM = 3;
     private static final int MAX_BYTES = 4 << 20;
@@ -36,22 +41,24 @@ final class LogFrameDecoder {
                 && header[2] == 0 && header[3] == 0;
     }
 
-    /** True if the header starts an error frame of the engine rather than container output. */
-    static boolean isEngineError(byte[] header) {
-        return header[0] == ENGINE_ERROR_STREAM;
+    /** Reads the header of the next frame; empty at the end of the input. */
+    static Optional<Frame> nextFrame(InputStream in) throws IOException {
+        byte[] header = in.readNBytes(HEADER_BYTES);
+        if (header.length < HEADER_BYTES) {
+            return Optional.empty();
+        }
+        return Optional.of(new Frame(header[0] == STDERR_STREAM, header[0] == ENGINE_ERROR_STREAM,
+                Integer.toUnsignedLong(ByteBuffer.wrap(header).getInt(STREAM_BYTES))));
     }
 
     private static byte[] demultiplex(InputStream frames) throws IOException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
-        DataInputStream data = new DataInputStream(frames);
         while (text.size() < MAX_BYTES) {
-            byte[] stream = data.readNBytes(STREAM_BYTES);
-            if (stream.length < STREAM_BYTES || isEngineError(stream)) {
+            Frame frame = nextFrame(frames).orElse(null);
+            if (frame == null || frame.isEngineError()) {
                 break;
             }
-            // The length is unsigned; bytes beyond the limit are not read.
-            long length = Integer.toUnsignedLong(data.readInt());
-            text.write(data.readNBytes((int) Math.min(length, MAX_BYTES - text.size())));
+            text.write(frames.readNBytes((int) Math.min(frame.length(), MAX_BYTES - text.size())));
         }
         return text.toByteArray();
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
@@ -102,8 +102,6 @@ final class ServiceCauses {
 
     /** Returns the time after which a task of the revision that was asked to stop is overdue. */
     static long maxStopMillis(ClusterState state, Service service, long revision) {
-        long graceMillis = state.revision(service.getId(), revision)
-                .map(found -> StateTime.millis(found.getTask().getContainer().getStopGracePeriod())).orElse(0L);
-        return STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service) + graceMillis;
+        return TaskStop.maxMillis(state, service.getId(), revision) + STOP_MARGIN_MILLIS;
     }
 }

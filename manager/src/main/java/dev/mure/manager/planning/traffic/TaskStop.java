@@ -41,12 +41,20 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
 
     /** Returns the maximum time from the request to stop the task until it is killed. */
     public static long maxMillis(ClusterState state, Task task) {
-        return state.service(task.getServiceId()).map(HeldStops::maxStopDelayMillis).orElse(0L)
-                + graceMillis(state, task);
+        return maxMillis(state, task.getServiceId(), task.getRevision());
+    }
+
+    public static long maxMillis(ClusterState state, String serviceId, long revisionNumber) {
+        return state.service(serviceId).map(HeldStops::maxStopDelayMillis).orElse(0L)
+                + graceMillis(state, serviceId, revisionNumber);
     }
 
     public static long graceMillis(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
+        return graceMillis(state, task.getServiceId(), task.getRevision());
+    }
+
+    private static long graceMillis(ClusterState state, String serviceId, long revisionNumber) {
+        return state.revision(serviceId, revisionNumber)
                 .map(revision -> revision.getTask().getContainer())
                 .filter(ContainerSpec::hasStopGracePeriod)
                 .map(container -> StateTime.millis(container.getStopGracePeriod()))

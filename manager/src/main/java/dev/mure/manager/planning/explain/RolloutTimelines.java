@@ -1,17 +1,21 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.forecast.RecentStarts;
 import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.rollout.SlotPriority;
 import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.rollout.Stage;
+import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.CourseGate;
 import dev.mure.v1.CourseSlot;
 import dev.mure.v1.CourseSlot.Phase;
 import dev.mure.v1.Node;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutCourse;
 import dev.mure.v1.RolloutState;
@@ -28,9 +32,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Builds the timeline of a rollout: its slots in order on their lanes, and the gates between them. */
+/**
+ * Builds the timeline of a rollout: its slots in order on their lanes, and the gates between them. Its end is the
+ * rollout's estimate.
+ */
 public final class RolloutTimelines {
 
     /** Limits the size of a timeline, because no client draws more slots and the timeline is sent repeatedly. */
@@ -44,41 +52,37 @@ public final class RolloutTimelines {
     private final Rollout rollout;
     private final UpdateConfig policy;
     private final long nowMillis;
-    private final TaskCells cells;
-    private final int totalSlots;
+    private final List<SlotView> views;
     private final List<SlotView> startedSlots;
-    private final List<SlotView> upcomingSlots;
+    private final List<Stage> upcomingStages;
+    private final Map<Integer, CourseGate> gates;
     private final SlotTimeline.Rules timing;
     /** The estimated time for which a slot occupies its lane. */
     private final OptionalLong slotDurationMillis;
     private final PriorityQueue<Lane> lanes =
             new PriorityQueue<>(Comparator.comparingLong(Lane::freeAtMillis).thenComparingInt(Lane::number));
+    /** The times of the started slots, then of the upcoming ones. */
+    private final List<CourseSlot.Builder> slots = new ArrayList<>();
     private long lastEndMillis;
 
-    private RolloutTimelines(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+    RolloutTimelines(ClusterState state, Rollout rollout, SlotTimeline.Rules timing, List<SlotView> views,
+            long nowMillis) {
         this.state = state;
         this.rollout = rollout;
         this.policy = rollout.getPolicy();
         this.nowMillis = nowMillis;
-        this.cells = new TaskCells(state, nowMillis);
-        this.timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
-        List<SlotView> slots = SlotView.allOf(state, service, rollout, timing, nowMillis);
-        this.totalSlots = slots.size();
-        this.startedSlots = slots.stream()
+        this.timing = timing;
+        this.views = views;
+        this.startedSlots = views.stream()
                 .filter(slot -> startedMillis(slot) > 0)
                 .sorted(Comparator.comparingLong(RolloutTimelines::startedMillis))
                 .toList();
-        Map<Integer, Integer> ranks = new HashMap<>();
-        SlotPriority.upcoming(state, service, rollout).forEach(slot -> ranks.put(slot, ranks.size()));
-        // Slots that wait for their node have no rank yet and sort last.
-        this.upcomingSlots = slots.stream()
-                .filter(SlotView::isPending)
-                .sorted(Comparator.comparingInt(slot -> ranks.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
-                .toList();
-        long minHealthyMillis = timing.expectedMinHealthyMillis();
-        this.slotDurationMillis = RolloutViews.startMillis(state, rollout, minHealthyMillis).stream()
-                .map(start -> start + minHealthyMillis)
-                .findFirst();
+        long minHealthy = timing.expectedMinHealthyMillis();
+        this.slotDurationMillis = startMillis(minHealthy).stream().map(start -> start + minHealthy).findFirst();
+        this.upcomingStages = Stage.upcoming(rollout, policy, views.size());
+        int total = startedSlots.size() + (int) views.stream().filter(SlotView::isPending).count();
+        this.gates = gates(total);
+        layOut(total);
     }
 
     /**
@@ -87,26 +91,51 @@ public final class RolloutTimelines {
      * @param nowMillis the current state time
      */
     public static RolloutCourse of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        return new RolloutTimelines(state, service, rollout, nowMillis).build();
+        SlotTimeline.Rules timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
+        List<SlotView> views = SlotView.allOf(state, service, rollout, timing, nowMillis);
+        return new RolloutTimelines(state, rollout, timing, views, nowMillis).build(service);
     }
 
-    private RolloutCourse build() {
-        int total = startedSlots.size() + upcomingSlots.size();
-        int laneCount = Math.min(total, DisruptionBudget.lanes(policy.getParallelism(), totalSlots));
+    /** Estimates the time until the rollout completes; empty if that depends on a user or on an event. */
+    OptionalLong remainingMillis() {
+        if (!RolloutStates.isInProgress(rollout) || lastEndMillis == NEVER || timing.isHeld()
+                || views.stream().anyMatch(SlotView::isStuck)
+                || upcomingStages.stream().anyMatch(stage -> stage.holdsUp(views.size()) && needsApproval(stage))) {
+            return OptionalLong.empty();
+        }
+        long end = rollout.getWatchUntilClockMillis();
+        if (views.stream().anyMatch(slot -> slot.isUnfinished() && !slot.retainsOldTask())) {
+            end = Math.max(nowMillis, lastEndMillis) + new UpdatePolicy(policy, views.size(), 0).finalMonitorMillis();
+        }
+        // Only share stages hold up a rollout after its last slot.
+        end = Math.max(end, estimatePassTime(stage -> stage.percent() > 0 && stage.slots() >= slots.size()));
+        return OptionalLong.of(Math.max(0, end - nowMillis));
+    }
+
+    private void layOut(int total) {
+        int laneCount = Math.min(total, DisruptionBudget.lanes(policy.getParallelism(), views.size()));
         for (int number = 1; number <= laneCount; number++) {
             lanes.add(new Lane(number, 0));
         }
-        Map<Integer, CourseGate> gates = gates(total);
-        List<CourseSlot.Builder> slots = new ArrayList<>();
         startedSlots.forEach(slot -> slots.add(layOutStarted(slot)));
-        long notBefore = RolloutStates.isInProgress(rollout) ? nowMillis : NEVER;
-        for (SlotView slot : upcomingSlots) {
-            CourseGate gate = gates.get(slots.size());
-            if (gate != null && gate.getState() != CourseGate.State.PASSED) {
-                notBefore = Math.max(notBefore, estimatePassTime(gate));
+        long heldUntil = Math.max(timing.queueHeldUntil(), rollout.getCanaryUntilClockMillis());
+        long notBefore = RolloutStates.isInProgress(rollout) ? Math.max(nowMillis, heldUntil) : NEVER;
+        while (slots.size() < total) {
+            if (gates.containsKey(slots.size())) {
+                notBefore = Math.max(notBefore, estimatePassTime(stage -> stage.slots() == slots.size()));
             }
-            slots.add(layOutUpcoming(slot, notBefore));
+            slots.add(layOutUpcoming(notBefore));
         }
+    }
+
+    private RolloutCourse build(Service service) {
+        Map<Integer, Integer> ranks = new HashMap<>();
+        SlotPriority.upcoming(state, service, rollout).forEach(slot -> ranks.put(slot, ranks.size()));
+        // Slots that wait for their node have no rank yet and sort last.
+        List<SlotView> ordered = Stream.concat(startedSlots.stream(), views.stream().filter(SlotView::isPending)
+                .sorted(Comparator.comparingInt(slot -> ranks.getOrDefault(slot.slot().number(), Integer.MAX_VALUE))))
+                .toList();
+        int total = slots.size();
         int settled = (int) startedSlots.stream().takeWhile(slot -> !slot.isInProgress()).count();
         int from = Math.max(0, Math.min(settled - MAX_SLOTS / 4, total - MAX_SLOTS));
         int to = Math.min(total, from + MAX_SLOTS);
@@ -114,8 +143,14 @@ public final class RolloutTimelines {
                 .setSlotsBefore(from)
                 .setSlotsAfter(total - to)
                 .addAllGates(gates.values())
-                .setLanes(laneCount);
-        slots.subList(from, to).forEach(course::addSlots);
+                .setLanes(lanes.size());
+        TaskCells cells = new TaskCells(state, nowMillis);
+        for (int i = from; i < to; i++) {
+            Task task = ordered.get(i).slot().representative().orElseThrow();
+            course.addSlots(slots.get(i).setSlot(task.getSlot()).setName(SlotName.of(state, task))
+                    .setCell(cells.ofRepresentative(task))
+                    .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse("")));
+        }
         return course.build();
     }
 
@@ -131,9 +166,10 @@ public final class RolloutTimelines {
         if (!view.isInProgress()) {
             Phase phase = view.isDone() || view.retainsOldTask() ? Phase.GOOD : Phase.FAILED;
             long settled = view.progress().orElseThrow().getSettledClockMillis();
-            return assignLane(toCourseSlot(view, phase), startMillis, settled, timeline.laneFreeAt() - settled);
+            return assignLane(CourseSlot.newBuilder().setPhase(phase), startMillis, settled,
+                    timeline.laneFreeAt() - settled);
         }
-        CourseSlot.Builder slot = toCourseSlot(view, Phase.IN_WORK);
+        CourseSlot.Builder slot = CourseSlot.newBuilder().setPhase(Phase.IN_WORK);
         Optional<Task> running = view.newTask().filter(TaskStates::isRunning);
         long healthyAt;
         long end;
@@ -144,16 +180,18 @@ public final class RolloutTimelines {
             end = Math.max(nowMillis, timeline.takesOverAt());
         } else {
             healthyAt = view.isStuck() ? NEVER : Math.max(nowMillis, estimateEnd(startMillis));
-            end = healthyAt;
+            end = healthyAt != NEVER && view.isStartFirst() ? healthyAt + timeline.expectedHoldMillis() : healthyAt;
         }
         long heldAfterHealthy = Math.max(delayMillis(), timeline.expectedHoldMillis());
         return assignLane(slot, startMillis, end, Math.max(0, heldAfterHealthy - (end - healthyAt)));
     }
 
-    private CourseSlot.Builder layOutUpcoming(SlotView view, long notBeforeMillis) {
+    private CourseSlot.Builder layOutUpcoming(long notBeforeMillis) {
         long begin = Math.max(notBeforeMillis, lanes.element().freeAtMillis);
-        CourseSlot.Builder slot = toCourseSlot(view, Phase.AHEAD);
-        return estimateEnd(begin) == NEVER ? slot : assignLane(slot, begin, estimateEnd(begin), delayMillis());
+        CourseSlot.Builder slot = CourseSlot.newBuilder().setPhase(Phase.AHEAD);
+        long end = estimateEnd(begin);
+        lastEndMillis = Math.max(lastEndMillis, end);
+        return end == NEVER ? slot : assignLane(slot, begin, end, delayMillis());
     }
 
     private long delayMillis() {
@@ -175,27 +213,47 @@ public final class RolloutTimelines {
         return endMillis == NEVER ? slot : slot.setEndClockMillis(endMillis).setRestUntilClockMillis(freeAtMillis);
     }
 
-    private CourseSlot.Builder toCourseSlot(SlotView view, Phase phase) {
-        Task representative = view.slot().representative().orElseThrow();
-        return CourseSlot.newBuilder()
-                .setSlot(view.slot().number())
-                .setName(SlotName.of(state, representative))
-                .setPhase(phase)
-                .setCell(cells.ofRepresentative(representative))
-                .setNodeName(state.node(representative.getNodeId()).map(Node::getName).orElse(""));
+    /**
+     * Estimates the start time of a slot as the median of this rollout's slots so far, or else of the service's recent
+     * task starts.
+     */
+    private OptionalLong startMillis(long minHealthyMillis) {
+        List<Long> durations = rollout.getSlotsList()
+                .stream()
+                .filter(slot -> slot.getGood() && slot.getStartedClockMillis() > 0)
+                .map(slot -> slot.getSettledClockMillis() - slot.getStartedClockMillis() - minHealthyMillis)
+                .map(millis -> Math.max(0, millis))
+                .sorted()
+                .toList();
+        return durations.isEmpty()
+                ? RecentStarts.medianMillis(state, rollout.getServiceId()).stream()
+                        .map(start -> start + shutdownDelayMillis())
+                        .findFirst()
+                : OptionalLong.of(durations.get(durations.size() / 2));
+    }
+
+    /** A stop-first replacement includes the shutdown delay, unless all slots stop together. */
+    private long shutdownDelayMillis() {
+        boolean stopsFirst = switch (policy.getOrder()) {
+            case START_FIRST, AUTO -> false;
+            case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> true;
+        };
+        int total = rollout.getSlotsTotal();
+        return stopsFirst && DisruptionBudget.lanes(policy.getParallelism(), total) < total
+                ? state.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L)
+                : 0;
     }
 
     // ---- gates
 
     /** Returns the gates, keyed by the number of slots before each. A rollout does not pause after its last slot. */
-    private Map<Integer, CourseGate> gates(int slots) {
-        List<Stage> upcoming = Stage.upcoming(rollout, policy, totalSlots);
-        Map<Integer, CourseGate> gates = new TreeMap<>();
+    private Map<Integer, CourseGate> gates(int total) {
+        Map<Integer, CourseGate> bySlots = new TreeMap<>();
         Rollout.Builder atStart = Rollout.newBuilder().setState(RolloutState.ROLLOUT_STATE_UPDATING).setPolicy(policy);
-        Stream.concat(upcoming.stream(), Stage.upcoming(atStart, policy, totalSlots).stream())
-                .filter(stage -> stage.slots() < slots)
-                .forEach(stage -> gates.putIfAbsent(stage.slots(), gate(stage, upcoming.contains(stage))));
-        return gates;
+        Stream.concat(upcomingStages.stream(), Stage.upcoming(atStart, policy, views.size()).stream())
+                .filter(stage -> stage.slots() < total)
+                .forEach(stage -> bySlots.putIfAbsent(stage.slots(), gate(stage, upcomingStages.contains(stage))));
+        return bySlots;
     }
 
     private CourseGate gate(Stage stage, boolean upcoming) {
@@ -208,23 +266,24 @@ public final class RolloutTimelines {
         return gate.setState(upcoming ? CourseGate.State.AHEAD : CourseGate.State.PASSED).build();
     }
 
-    /**
-     * Estimates when the slots after the gate may start. All slots before the gate must already have been assigned a
-     * lane.
-     */
-    private long estimatePassTime(CourseGate gate) {
-        boolean automatic = RolloutViews.passesAutomatically(new Stage(gate.getAfterSlots(), gate.getKind()), policy);
-        if (!automatic || lastEndMillis == NEVER) {
+    /** Estimates when the matching stages have passed; 0 if there are none. The slots before them must be laid out. */
+    private long estimatePassTime(Predicate<Stage> matches) {
+        List<Stage> stages = upcomingStages.stream().filter(matches).toList();
+        if (stages.isEmpty()) {
+            return 0;
+        }
+        if (lastEndMillis == NEVER || stages.stream().anyMatch(this::needsApproval)) {
             return NEVER;
         }
         long wait = StateTime.millis(policy.getCanaryWait());
-        long firstEnd = gate.getUntilClockMillis() > 0
-                ? Math.max(nowMillis, gate.getUntilClockMillis())
+        long firstEnd = rollout.getCanaryUntilClockMillis() > 0 && matches.test(upcomingStages.getFirst())
+                ? Math.max(nowMillis, rollout.getCanaryUntilClockMillis())
                 : lastEndMillis + Math.max(wait, timing.monitorMillis());
         // Several share stages may need the same slots.
-        long stages = Stage.upcoming(rollout, policy, totalSlots).stream()
-                .filter(stage -> stage.percent() > 0 && stage.slots() == gate.getAfterSlots())
-                .count();
-        return firstEnd + Math.max(0, stages - 1) * wait;
+        return firstEnd + (stages.size() - 1) * wait;
+    }
+
+    private boolean needsApproval(Stage stage) {
+        return stage.cause() != PauseCause.PAUSE_CAUSE_CANARY || StateTime.millis(policy.getCanaryWait()) == 0;
     }
 }

@@ -1,30 +1,23 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.forecast.RecentStarts;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.rollout.SlotPhase;
 import dev.mure.manager.planning.rollout.SlotTimeline;
-import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.StateTime;
-import dev.mure.spec.ShutdownDelay;
-import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
-import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -72,7 +65,8 @@ public final class RolloutViews {
                 .addAllWaitingFor(truncate(waiting.stream().map(WaitEntry::line).toList()))
                 .addAllWaits(waiting.stream().limit(MAX_LINES).map(WaitEntry::data).toList());
         RolloutStates.pausedAt(rollout).ifPresent(view::setPausedAt);
-        estimateMillis(rollout, timing, slots).ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
+        new RolloutTimelines(state, rollout, timing, slots, nowMillis).remainingMillis()
+                .ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
         return view.build();
     }
 
@@ -194,107 +188,6 @@ public final class RolloutViews {
                         ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
                                 .withSuffix(" for a slot to become healthy"))
                         : Optional.empty();
-    }
-
-    /**
-     * Estimates the remaining time: batches of the remaining slots, each with its start time, min-healthy time and
-     * delay, the first batch's wait, and the final monitoring period.
-     */
-    private OptionalLong estimateMillis(Rollout rollout, SlotTimeline.Rules timing, List<SlotView> slots) {
-        if (!RolloutStates.isInProgress(rollout) || needsApproval(rollout, slots.size())
-                || timing.isHeld() || slots.stream().anyMatch(SlotView::isStuck)) {
-            return OptionalLong.empty();
-        }
-        long remaining = slots.stream().filter(slot -> slot.isUnfinished() && !slot.retainsOldTask()).count();
-        if (remaining == 0) {
-            return OptionalLong.of(Math.max(0, Math.max(rollout.getWatchUntilClockMillis() - nowMillis,
-                    slots.stream().anyMatch(SlotView::retainsOldTask) ? millisOfWaits(rollout, slots) : 0)));
-        }
-        UpdateConfig policy = rollout.getPolicy();
-        long minHealthy = timing.expectedMinHealthyMillis();
-        OptionalLong start = startMillis(state, rollout, minHealthy);
-        if (start.isEmpty()) {
-            return OptionalLong.empty();
-        }
-        long delay = StateTime.millis(policy.getDelay());
-        long lanes = Math.min(remaining, lanes(rollout, slots.size()));
-        long batches = (remaining + lanes - 1) / lanes;
-        long firstBatchWait = slots.stream().filter(slot -> slot.isInProgress() && (batches > 1 || slot.isStartFirst()))
-                .mapToLong(slot -> slot.timeline().expectedHoldMillis()).max().orElse(0);
-        // The first batch proves itself during its other waits.
-        long waits = Math.max(millisOfWaits(rollout, slots), firstBatchWait - (batches > 1 ? delay : 0));
-        waits = Math.max(waits, timing.queueHeldUntil() - nowMillis - minHealthy);
-        // The monitoring period is at least as long as the last delay, so that delay is not added.
-        return OptionalLong.of(waits + batches * (start.getAsLong() + minHealthy)
-                + (batches - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
-    }
-
-    /** Returns the time until the next slot may start, plus the waits of the share stages after the current one. */
-    private long millisOfWaits(Rollout rollout, List<SlotView> slots) {
-        long laterStages = Math.max(0, RolloutStates.remainingShares(rollout).size() - 1);
-        return millisUntilNextSlot(rollout, slots)
-                + laterStages * StateTime.millis(rollout.getPolicy().getCanaryWait());
-    }
-
-    /**
-     * Returns the remaining canary wait or, while no slot is in progress, the longer of that wait and the remaining
-     * delay, because both elapse concurrently.
-     */
-    private long millisUntilNextSlot(Rollout rollout, List<SlotView> slots) {
-        if (slots.stream().anyMatch(SlotView::isInProgress)) {
-            return Stage.upcoming(rollout, rollout.getPolicy(), slots.size())
-                    .stream()
-                    .anyMatch(stage -> passesAutomatically(stage, rollout.getPolicy()))
-                            ? StateTime.millis(rollout.getPolicy().getCanaryWait())
-                            : 0;
-        }
-        long delayLeft = slots.stream()
-                .mapToLong(slot -> slot.timeline().laneFreeAt() - nowMillis)
-                .filter(left -> left > 0)
-                .min()
-                .orElse(0);
-        return Math.max(delayLeft, rollout.getCanaryUntilClockMillis() - nowMillis);
-    }
-
-    /** True if the rollout will pause for a user's approval, which takes an unknown time. */
-    private static boolean needsApproval(Rollout rollout, int slots) {
-        return Stage.upcoming(rollout, rollout.getPolicy(), slots)
-                .stream()
-                .anyMatch(stage -> stage.holdsUp(slots) && !passesAutomatically(stage, rollout.getPolicy()));
-    }
-
-    static boolean passesAutomatically(Stage stage, UpdateConfig policy) {
-        return stage.cause() == PauseCause.PAUSE_CAUSE_CANARY && StateTime.millis(policy.getCanaryWait()) > 0;
-    }
-
-    /**
-     * Estimates the start time of a slot as the median of this rollout's slots so far, or else of the service's recent
-     * task starts.
-     */
-    static OptionalLong startMillis(ClusterState state, Rollout rollout, long minHealthyMillis) {
-        List<Long> durations = rollout.getSlotsList()
-                .stream()
-                .filter(slot -> slot.getGood() && slot.getStartedClockMillis() > 0)
-                .map(slot -> slot.getSettledClockMillis() - slot.getStartedClockMillis() - minHealthyMillis)
-                .map(millis -> Math.max(0, millis))
-                .sorted()
-                .toList();
-        return durations.isEmpty()
-                ? RecentStarts.medianMillis(state, rollout.getServiceId()).stream()
-                        .map(start -> start + shutdownDelayMillis(state, rollout))
-                        .findFirst()
-                : OptionalLong.of(durations.get(durations.size() / 2));
-    }
-
-    /** A stop-first replacement includes the shutdown delay, unless all slots stop together. */
-    private static long shutdownDelayMillis(ClusterState state, Rollout rollout) {
-        boolean stopsFirst = switch (rollout.getPolicy().getOrder()) {
-            case START_FIRST, AUTO -> false;
-            case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> true;
-        };
-        return stopsFirst && lanes(rollout, rollout.getSlotsTotal()) < rollout.getSlotsTotal()
-                ? state.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L)
-                : 0;
     }
 
     private static int lanes(Rollout rollout, int slots) {

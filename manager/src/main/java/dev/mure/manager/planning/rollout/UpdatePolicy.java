@@ -37,7 +37,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
     }
 
     /** Returns how long the rollout keeps monitoring after a slot has settled before it may complete. */
-    long finalMonitorMillis() {
+    public long finalMonitorMillis() {
         return delayMillis() >= monitorMillis() ? delayMillis() + 1_000 : monitorMillis();
     }
 

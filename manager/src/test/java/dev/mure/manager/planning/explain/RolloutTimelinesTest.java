@@ -9,13 +9,18 @@ import dev.mure.v1.CourseGate;
 import dev.mure.v1.CourseSlot;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutCourse;
+import dev.mure.v1.RolloutView;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Share;
 import dev.mure.v1.UpdateConfig;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Compares the predicted timeline of a rollout with the planners' actual behaviour. Slots become healthy after 10 s,
@@ -52,6 +57,42 @@ class RolloutTimelinesTest {
                         : " lane " + slot.getLane() + ", " + (slot.getBeginClockMillis() - startMillis) / 1_000 + '-'
                                 + (slot.getEndClockMillis() - startMillis) / 1_000))
                 .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # order, replicas, delay, stage
+            STOP_FIRST,  1,  0, none
+            STOP_FIRST,  5,  0, none
+            STOP_FIRST,  5, 20, none
+            START_FIRST, 5, 20, none
+            STOP_FIRST,  5, 20, canary
+            START_FIRST, 5,  0, canary
+            START_FIRST, 1,  0, shares
+            START_FIRST, 2,  0, shares
+            START_FIRST, 6,  0, shares
+            """)
+    void theEstimateIsRightAtEverySecond(UpdateConfig.Order order, int replicas, int delay, String stage) {
+        UpdateConfig.Builder policy = UpdateConfig.newBuilder().setOrder(order).setParallelism(count(2))
+                .setMinHealthy(Durations.fromSeconds(10)).setDelay(Durations.fromSeconds(delay))
+                .setMonitor(Durations.fromSeconds(5)).setCanaryWait(Durations.fromSeconds(30)).setNoJudge(true);
+        Scenario web = Scenario.nodes(2).create("v1", replicas);
+        if (stage.equals("canary")) {
+            policy.setCanary(count(1));
+        } else if (stage.equals("shares")) {
+            web.domain();
+            policy.addShares(Share.newBuilder().setPercent(10)).addShares(Share.newBuilder().setPercent(50));
+        }
+        web.settleFor(10_000).updatePolicy(_ -> policy).update("v2").settle();
+
+        Set<Long> predictedEnds = new LinkedHashSet<>();
+        for (int second = 0; second < 300 && web.update().startsWith("updating"); second++) {
+            RolloutView view = new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout());
+            predictedEnds.add(web.now() + Durations.toMillis(view.getEstimate()));
+            web.settleFor(1_000);
+        }
+
+        assertThat(predictedEnds).containsExactly(web.now());
     }
 
     @Test

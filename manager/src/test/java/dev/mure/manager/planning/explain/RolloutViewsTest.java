@@ -278,11 +278,11 @@ class RolloutViewsTest {
                 .setSettledClockMillis(NOW - 15_000)
                 .setGood(true));
         running(2, OLD).running(3, OLD);
-        // Two slots of 3 s plus 2 s of min-healthy each, one delay between them, and a monitor period as long as the
-        // delay.
-        assertThat(Durations.toMillis(view().getEstimate())).isEqualTo(2 * 5_000 + 10_000 + 10_000);
+        // Two slots of 3 s plus 2 s of min-healthy each, one delay between them, and a monitor period that outlasts
+        // the delay by 1 s.
+        assertThat(Durations.toMillis(view().getEstimate())).isEqualTo(2 * 5_000 + 10_000 + 11_000);
         assertThat(Durations.toMillis(view(rollout -> rollout.setCanaryUntilClockMillis(NOW + 30_000)).getEstimate()))
-                .isEqualTo(30_000 + 2 * 5_000 + 10_000 + 10_000);
+                .isEqualTo(30_000 + 2 * 5_000 + 10_000 + 11_000);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
-import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -42,11 +41,11 @@ final class SlotOrder {
         }
     }
 
-    /** True if a new task that was to start first is unschedulable, and its order or its data calls for stop-first. */
-    boolean mustStopFirst(Task successor) {
-        return InPlaceUpdates.awaitsStopFirst(successor)
-                || (configured != Order.START_FIRST && successor.getNodeId().isEmpty()
-                        && !successor.getStatus().getError().isEmpty());
+    /** Returns the reason why a new task that was to start first is unschedulable, if the order allows stop-first. */
+    Optional<String> fallbackReason(Task successor) {
+        return configured != Order.START_FIRST && successor.getNodeId().isEmpty()
+                ? Optional.of(successor.getStatus().getError()).filter(error -> !error.isEmpty())
+                : Optional.empty();
     }
 
     private Optional<String> stopFirstReason(SlotTransition transition) {

@@ -33,6 +33,7 @@ final class SlotSwaps {
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
     private final SlotOrder order;
+    private final InPlaceUpdates inPlace;
     private final RemovalFence fence;
     private final MoveFence moves;
     private final IdSource ids;
@@ -46,6 +47,7 @@ final class SlotSwaps {
         this.policy = policy;
         this.progress = progress;
         this.order = new SlotOrder(state, service, policy.config().getOrder());
+        this.inPlace = new InPlaceUpdates(state, nowMillis);
         this.fence = new RemovalFence(state);
         this.moves = new MoveFence(state);
         this.ids = ids;
@@ -143,10 +145,10 @@ final class SlotSwaps {
      * True if the slot is updated start-first. An old task that is not running does not justify an extra task, and is
      * stopped as soon as the new one is prepared, which may first need the fallback to stop-first.
      */
-    private static boolean isStartFirst(SlotTransition transition, SlotProgress.Builder slot) {
+    private boolean isStartFirst(SlotTransition transition, SlotProgress.Builder slot) {
         return transition.isDirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
                 && (transition.isRunning() || transition.runsAlongside()
-                        || transition.successor().filter(InPlaceUpdates::awaitsStopFirst).isPresent());
+                        || transition.successor().flatMap(inPlace::stopFirstReason).isPresent());
     }
 
     /**
@@ -197,12 +199,13 @@ final class SlotSwaps {
     private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge,
             boolean retainsOldTask) {
         Task successor = transition.successor().orElseThrow();
+        Optional<String> fallback = order.fallbackReason(successor).or(() -> inPlace.stopFirstReason(successor));
         if (slot.getGood()) {
             if (!retainsOldTask) {
                 transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
             }
-        } else if (!retainsOldTask && order.mustStopFirst(successor)) {
-            slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(successor.getStatus().getError());
+        } else if (!retainsOldTask && fallback.isPresent()) {
+            slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(fallback.get());
             plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);
             if (progress.isAdvancing()) {
                 createTask(transition);

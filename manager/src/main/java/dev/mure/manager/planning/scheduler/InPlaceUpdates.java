@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.BindSources;
@@ -12,14 +13,13 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a replacement from leaving the content of its bind mounts merely because its own slot's old task uses the
  * capacity there. The scheduler leaves such a task pending, and a start-first slot then falls back to stop-first.
  */
 public final class InPlaceUpdates {
-
-    private static final String NO_CAPACITY = ", but no capacity for a second task";
 
     /**
      * The cause for which a task is not placed elsewhere.
@@ -30,15 +30,30 @@ public final class InPlaceUpdates {
 
         String describe() {
             return node.getName() + " has the data of " + path
-                    + (stopping ? ", and an old task is still stopping there" : NO_CAPACITY);
+                    + (stopping ? ", and an old task is still stopping there" : ", but no capacity for a second task");
         }
     }
 
-    private InPlaceUpdates() {}
+    private final ClusterState state;
+    private final long nowMillis;
+    /** Created lazily, because it scans all nodes. */
+    private @Nullable NodeRanking ranking;
 
-    /** True if the scheduler will place the task only once its slot is updated stop-first. */
-    public static boolean awaitsStopFirst(Task task) {
-        return task.getNodeId().isEmpty() && task.getStatus().getError().endsWith(NO_CAPACITY);
+    public InPlaceUpdates(ClusterState state, long nowMillis) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+    }
+
+    /** Returns the reason if the scheduler has found no node, and will only once the slot is updated stop-first. */
+    public Optional<String> stopFirstReason(Task task) {
+        if (!task.getNodeId().isEmpty() || task.getStatus().getError().isEmpty()
+                || new BindLocator(state).dataPaths(task).isEmpty()) {
+            return Optional.empty();
+        }
+        if (ranking == null) {
+            ranking = new NodeRanking(state, nowMillis);
+        }
+        return ranking.findInPlaceBlocker(task).filter(found -> !found.stopping()).map(Blocker::describe);
     }
 
     /** Returns a warning if the start-first rollout that is about to begin will replace a task stop-first. */

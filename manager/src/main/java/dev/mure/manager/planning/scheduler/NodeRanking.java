@@ -156,6 +156,10 @@ final class NodeRanking {
         return findInPlaceBlocker(task, classify(task), Map.of());
     }
 
+    Optional<InPlaceUpdates.Blocker> findInPlaceBlocker(Task task) {
+        return findInPlaceBlocker(task, classify(task), takenOver(task));
+    }
+
     /** Returns a blocker if only the slot's own tasks keep the task from its data, and the next best node has none. */
     private Optional<InPlaceUpdates.Blocker> findInPlaceBlocker(Task task, TaskClass taskClass,
             Map<String, ResourceDemand> takenOver) {

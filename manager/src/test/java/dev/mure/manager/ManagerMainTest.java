@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.FreePorts;
 import dev.mure.manager.api.common.TestTrust;
+import dev.mure.node.CommandResult;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -63,15 +64,16 @@ class ManagerMainTest {
         new CredentialFile(directory)
                 .write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
         // Use a subprocess, because a manager that gets this far exits its JVM.
-        Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        CommandResult manager = CommandResult.run(new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
                 ManagerMain.class.getName(), "--data-dir", directory.path().toString(), "--advertise", "127.0.0.1",
                 "--grpc-port", Integer.toString(FreePorts.next()), "--raft-port", Integer.toString(FreePorts.next()))
-                .redirectErrorStream(true).start();
+                .redirectErrorStream(true), Duration.ofMinutes(2));
 
-        assertThat(new String(manager.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        assertThat(manager.output())
                 .contains("mure node promote w1").doesNotContain("--init");
-        assertThat(manager.waitFor()).isEqualTo(1);
+        assertThat(manager.exitCode()).isEqualTo(1);
     }
 
     private void assertRejected(String arguments, int exitCode, String message) throws IOException {

@@ -3,10 +3,10 @@ package dev.mure.cli.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import dev.mure.node.CommandResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -36,13 +36,13 @@ class ExtensionSchemaTest {
     Path directory;
 
     @BeforeAll
-    static void assumeValidator() throws IOException, InterruptedException {
+    static void assumeValidator() throws Exception {
         assumeTrue(new ProcessBuilder("env", PYTHON, "-c", "import jsonschema, yaml").start().waitFor() == 0,
                 "not installed: python3-jsonschema, python3-yaml");
     }
 
     @Test
-    void acceptsTheExamplesOfTheManual() throws IOException, InterruptedException {
+    void acceptsTheExamplesOfTheManual() throws Exception {
         List<String> examples = new ArrayList<>();
         for (Path page : DocsTest.handwrittenPages()) {
             YAML_BLOCK.matcher(Files.readString(page)).results().map(block -> block.group(1))
@@ -54,7 +54,7 @@ class ExtensionSchemaTest {
     }
 
     @Test
-    void rejectsOnlyWhatMureRejects() throws IOException, InterruptedException {
+    void rejectsOnlyWhatMureRejects() throws Exception {
         assertThat(errors("""
                 services:
                   typo: {x-mure: {helth-http: /up}}
@@ -64,12 +64,13 @@ class ExtensionSchemaTest {
                 """)).containsExactlyInAnyOrder("services.typo.x-mure", "services.list.x-mure.health-http");
     }
 
-    private List<String> errors(String yaml) throws IOException, InterruptedException {
+    private List<String> errors(String yaml) throws Exception {
         Path file = Files.writeString(directory.resolve("compose.yml"), yaml);
-        Process validator =
-                new ProcessBuilder(PYTHON, "-c", VALIDATOR, SCHEMA, file.toString()).redirectErrorStream(true).start();
-        String output = new String(validator.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(validator.waitFor()).as(output).isZero();
+        CommandResult validator = CommandResult.run(
+                new ProcessBuilder(PYTHON, "-c", VALIDATOR, SCHEMA, file.toString()).redirectErrorStream(true),
+                Duration.ofMinutes(2));
+        String output = validator.output();
+        assertThat(validator.exitCode()).as(output).isZero();
         return output.lines().toList();
     }
 }

@@ -2,8 +2,8 @@ package dev.mure.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,11 +34,12 @@ class FatalErrorsTest {
     @ParameterizedTest
     @CsvSource({"true, 70", "false, 0"})
     void onlyAnErrorTerminatesTheProcess(boolean throwError, int exitCode) throws Exception {
-        Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
-                System.getProperty("java.class.path"), Program.class.getName(), Boolean.toString(throwError))
-                .redirectErrorStream(true).start();
-        assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        CommandResult process = CommandResult
+                .run(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
+                        System.getProperty("java.class.path"), Program.class.getName(), Boolean.toString(throwError))
+                        .redirectErrorStream(true), Duration.ofMinutes(2));
+        assertThat(process.output())
                 .startsWith("Thread lost failed:").contains("gone");
-        assertThat(process.waitFor()).isEqualTo(exitCode);
+        assertThat(process.exitCode()).isEqualTo(exitCode);
     }
 }

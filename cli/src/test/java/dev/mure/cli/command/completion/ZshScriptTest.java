@@ -3,10 +3,10 @@ package dev.mure.cli.command.completion;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.testing.TestWithManager;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import dev.mure.node.CommandResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,16 +31,18 @@ class ZshScriptTest extends TestWithManager {
             mure exec web --inter                   | mure exec web --inter
             mure config create motd FOLDER/_m       | mure config create motd FOLDER/_mure
             """)
-    void completes(String typed, String completed) throws IOException, InterruptedException {
+    void completes(String typed, String completed) throws Exception {
         Files.writeString(directory.resolve("_mure"), mure("completion", "zsh").out());
         Path script = directory.resolve("complete.zsh");
         try (var resource = ZshScriptTest.class.getResourceAsStream("complete.zsh")) {
             Files.copy(resource, script);
         }
-        Process zsh = new ProcessBuilder("/usr/bin/zsh", "-f", script.toString(), directory.toString(),
-                typed.replace("FOLDER", directory.toString())).redirectErrorStream(true).start();
-        String output = new String(zsh.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(zsh.waitFor()).isZero();
+        CommandResult zsh = CommandResult.run(
+                new ProcessBuilder("/usr/bin/zsh", "-f", script.toString(), directory.toString(),
+                        typed.replace("FOLDER", directory.toString())).redirectErrorStream(true),
+                Duration.ofMinutes(2));
+        String output = zsh.output();
+        assertThat(zsh.exitCode()).isZero();
         assertThat(output.strip()).isEqualTo(completed.replace("FOLDER", directory.toString()));
     }
 }

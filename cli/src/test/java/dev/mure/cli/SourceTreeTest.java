@@ -75,6 +75,28 @@ class SourceTreeTest {
     }
 
     @Test
+    void showsEachStepWhileItRunsAndTheErrorsOfAFailedBuild() throws Exception {
+        writeScript(directory.resolve("bin/mvn"), """
+                echo '[INFO] Downloading from central: a'
+                echo '[INFO] Downloading from central: b'
+                echo '[INFO] Building Mure :: proto 0.1.0-SNAPSHOT        [2/16]'
+                timeout 20 sh -c 'until grep -q proto output; do :; done' || exit
+                echo '[INFO] Building jar: proto.jar'
+                printf '[ERROR] it does not compile\\n  symbol: x'
+                exit 1
+                """);
+
+        assertThat(run(tree.resolve("mure")).replaceAll("\\[\\d+s]", "[0s]")).endsWith("""
+                ...
+                mure: [0s] downloading dependencies
+                mure: [0s] building module 2/16: proto
+                [ERROR] it does not compile
+                  symbol: x
+                mure: the build failed
+                """);
+    }
+
+    @Test
     void doesNotRebuildACopiedTree() throws Exception {
         run(tree.resolve("mure"));
         run(tree.resolve("mure"));

@@ -65,7 +65,7 @@ final class StackFollower {
         return invocation.flags().isSet("--detach")
                 ? ExitCode.OK
                 : DetachNotice.follow(invocation.environment(), "mure stack ls", () -> {
-                    StackView stack = watch(rolloutIndex);
+                    StackView stack = watch(rolloutIndex, isRollback);
                     ExitCode exitCode = reportOutcome(stack, isRollback);
                     invocation.out().flush();
                     invocation.warn(takeNewWarnings(stack));
@@ -97,14 +97,14 @@ final class StackFollower {
         return unprinted;
     }
 
-    private StackView watch(long rolloutIndex) {
+    private StackView watch(long rolloutIndex, boolean isRollback) {
         while (true) {
             StackView stack = poll();
             if (stack.getRolloutIndex() != rolloutIndex) {
                 throw new CommandException(ExitCode.FAILURE, "stack " + name + " was changed concurrently by "
                         + stack.getAuthor() + ": 'mure stack ls' shows its status");
             }
-            show(stack);
+            show(stack, isRollback);
             if (stack.getState() != RolloutState.ROLLOUT_STATE_UPDATING
                     && stack.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
                 return stack;
@@ -196,7 +196,18 @@ final class StackFollower {
         return exitCode;
     }
 
-    private void show(StackView stack) {
+    /** True for a rollback after which the command reports an error, so that "done" would mislead. */
+    private static boolean endsInError(StackView stack, boolean isRollback) {
+        return switch (stack.getState()) {
+            case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_COMPLETED -> !isRollback
+                    || stack.getServicesList().stream().anyMatch(service -> !service.getFailedRequests().isEmpty()
+                            && service.getProgress() == StackStep.Progress.DONE);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> true;
+            default -> false;
+        };
+    }
+
+    private void show(StackView stack, boolean isRollback) {
         if (invocation.flags().isSet("--quiet")) {
             return;
         }
@@ -206,6 +217,9 @@ final class StackFollower {
             width = Math.max(width, service.getName().length());
         }
         for (StackServiceView service : stack.getServicesList()) {
+            if (service.getProgress() == StackStep.Progress.DONE && endsInError(stack, isRollback)) {
+                continue;
+            }
             lines.add(service.getName() + ": " + " ".repeat(terminal ? width - service.getName().length() : 0)
                     + StackText.progress(service));
         }

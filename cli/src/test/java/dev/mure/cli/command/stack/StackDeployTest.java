@@ -97,6 +97,18 @@ class StackDeployTest extends TestWithManager {
         assertThat(run.err()).contains(message).hasLineCount(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"ROLLOUT_STATE_ROLLBACK_COMPLETED", "ROLLOUT_STATE_ROLLBACK_PAUSED"})
+    void aFailedDeploymentCallsNoServiceDone(RolloutState end) {
+        stubDeploy();
+        stubStack(stack(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, Progress.UNDER_WAY, "").setMessage("why"));
+        stubStack(stack(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, Progress.DONE, "").setMessage("why"));
+        stubStack(stack(end, Progress.DONE, ""));
+
+        assertThat(mure("stack", "deploy", "-c", file).out())
+                .endsWith("rolling back: why\nshop_web: 2/2  in progress\n");
+    }
+
     @Test
     void aReleaseThatFailsItsRequestsIsNoSuccessEvenIfNothingChanges() {
         stubDeploy();

@@ -82,9 +82,9 @@ public final class OutcomeRule {
         return observed.build();
     }
 
-    /** Returns the time until which a task may wait for an old task to stop; 0 if none does. */
+    /** Returns the time until which the service may wait for an old task to stop; 0 if it does not. */
     private long awaitedKillMillis() {
-        long latest = 0;
+        long latest = progress.getAwaitedKillClockMillis();
         for (TaskView view : progress.getTasksList()) {
             latest = Math.max(latest, view.getAwaitedKillClockMillis());
         }
@@ -196,11 +196,14 @@ public final class OutcomeRule {
     private UpdateOutcome.Builder evaluateStability() {
         Observed observed = goal.getObserved();
         boolean job = SlotCounts.isJob(progress);
-        String count = converged + " out of " + slots + (job ? " tasks are complete" : " tasks run");
+        boolean stopping = progress.getAwaitedKillClockMillis() > 0;
+        String count = stopping
+                ? "its tasks are still stopping"
+                : converged + " out of " + slots + (job ? " tasks are complete" : " tasks run");
         if (SlotCounts.allCompleted(progress)) {
             return outcome(Result.SUCCEEDED, "all tasks are complete");
         }
-        if (observed.hasConvergedClockMillis()) {
+        if (observed.hasConvergedClockMillis() && !stopping) {
             long stableAt = observed.getConvergedClockMillis()
                     + millis(service.getSpec().getUpdate().getMonitor(), DEFAULT_MONITOR_MILLIS);
             return nowMillis >= stableAt ? outcome(Result.SUCCEEDED, count) : pendingUntil(stableAt);

@@ -21,6 +21,7 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Cell;
 import dev.mure.v1.DockerServiceView;
@@ -223,7 +224,23 @@ public final class ServiceViews {
             progress.setRollout(new RolloutViews(state, nowMillis).of(service, rollout));
             LostTimes.of(state, rollout).ifPresent(lost -> progress.getRolloutBuilder().setLostTime(lost));
         });
+        crashedTask(progress.getTasksList()).ifPresent(task -> progress.setCrashedTask(task(task, cells.of(task))));
+        if (service.hasReplicated() && desiredTasks(service) == 0) {
+            state.tasksOfService(service.getId()).stream().flatMap(task -> TaskStop.of(state, task).stream())
+                    .mapToLong(TaskStop::killAtMillis).max().ifPresent(progress::setAwaitedKillClockMillis);
+        }
         return progress.build();
+    }
+
+    /** Returns the first task with output that is the reason why an up-to-date slot does not run. */
+    private Optional<Task> crashedTask(List<TaskView> slots) {
+        return slots.stream().filter(view -> view.getUpToDate() && view.getCell() == Cell.CELL_FAILED)
+                .map(TaskView::getTask)
+                .flatMap(task -> TaskStates.isTerminal(task)
+                        ? Stream.of(task)
+                        : state.task(task.getPredecessorId()).stream()
+                                .filter(failed -> failed.getRevision() == task.getRevision()))
+                .filter(task -> task.getStatus().getLastOutputCount() > 0).findFirst();
     }
 
     /** Returns the progress with the outcome of a goal. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
@@ -63,7 +64,7 @@ public final class TaskProblem {
         }
         if (TaskStates.isDesired(task)) {
             return EffectiveTaskState.isLost(state, task)
-                    ? "its node is down"
+                    ? "its node is down" + graceSuffix(task)
                     : waitReason(task) + noTrafficReason(task);
         }
         String stopDelayReason = HeldStops.delayReason(state, task);
@@ -76,6 +77,13 @@ public final class TaskProblem {
                 ? task.getStatus().getError()
                         + "; its node is avoided for a while: the service fails there repeatedly"
                 : reason;
+    }
+
+    private String graceSuffix(Task task) {
+        return task.getOnlyNodeId().isEmpty() && NodeGrace.endMillis(state, task) > state.clockMillis()
+                ? ", and keeps it for the node grace of "
+                        + GoDuration.format(NodeGrace.of(state.cluster().orElseThrow())) + " unless drained"
+                : "";
     }
 
     private boolean isAvoided(Task task) {

@@ -1,20 +1,22 @@
 package dev.mure.cli.progress;
 
 import dev.mure.cli.format.FailureReport;
+import dev.mure.cli.format.TaskProblemText;
 import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.progress.ProgressSnapshot.Verification;
 import dev.mure.client.outcome.CurrentRollout;
 import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.OutcomeTracker;
 import dev.mure.client.outcome.SlotCounts;
 import dev.mure.features.ProtoTime;
+import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ScheduleText;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
+import dev.mure.v1.TaskView;
 import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateOutcome;
 import java.time.Duration;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * current time is a parameter.
  */
 public final class Convergence {
-    /** Above this number of slots, only the total is shown. */
+    /** Above this number of slots, only totals are shown. */
     private static final int MAX_SLOT_LINES = 20;
     private static final int MAX_ERROR_LINES = 5;
 
@@ -43,6 +45,7 @@ public final class Convergence {
     /** Reason for the rollback, as reported when the rollback started. */
     private String rollbackReason = "";
     private boolean sawUpdate;
+    private final List<String> crashOutput = new ArrayList<>();
     private final WaitReasonTracker waitReasons = new WaitReasonTracker();
 
     /**
@@ -68,7 +71,18 @@ public final class Convergence {
         }
         allRunning = allConverged;
         RolloutState state = CurrentRollout.state(progress.getService());
-        waitReasons.observe(progress.getRollout().getWaitingForList(), nowNanos);
+        long untilKill = progress.getAwaitedKillClockMillis() - progress.getClockMillis();
+        waitReasons.observe(isStopping(progress)
+                ? List.of("tasks are stopping; they are killed in " + GoDuration.formatRemaining(untilKill)
+                        + " at the latest")
+                : progress.getRollout().getWaitingForList(), nowNanos);
+        // A rollout reports its own failure.
+        if (progress.hasCrashedTask() && !CurrentRollout.isInProgress(progress.getService())) {
+            TaskView crashed = progress.getCrashedTask();
+            crashOutput.clear();
+            crashOutput.add("last output of " + SlotPhases.name(crashed) + " on " + crashed.getNodeName() + ":");
+            crashed.getTask().getStatus().getLastOutputList().forEach(line -> crashOutput.add("  | " + line));
+        }
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             // The command that requests a rollback has already named the target.
             rollbackReason =
@@ -77,7 +91,14 @@ public final class Convergence {
                             : " (target: revision " + progress.getService().getRevision() + ")");
         } else if (state == RolloutState.ROLLOUT_STATE_UPDATING) {
             rollbackReason = "";
+        } else if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && sawUpdate && rollbackReason.isEmpty()) {
+            // A rollback that has no task to replace completes at once.
+            rollbackReason = "update rolled back (target: revision " + progress.getService().getRevision() + ")";
         }
+    }
+
+    private static boolean isStopping(ServiceProgress progress) {
+        return progress.getAwaitedKillClockMillis() > 0;
     }
 
     /** Returns the outcome so far, which determines whether the command can exit. */
@@ -122,11 +143,13 @@ public final class Convergence {
 
     private List<String> problemLines(ServiceProgress progress) {
         List<String> lines = new ArrayList<>();
-        for (SlotLine slot : SlotLines.of(progress, SlotCounts.slotCount(progress))) {
-            if (!slot.error().isEmpty() && lines.size() < MAX_ERROR_LINES) {
-                lines.add(slot.id() + ": " + slot.error());
+        for (TaskView view : progress.getTasksList()) {
+            String problem = TaskProblemText.describe(view).replace('\n', ' ');
+            if (view.getUpToDate() && !problem.isEmpty() && lines.size() < MAX_ERROR_LINES) {
+                lines.add(SlotPhases.name(view) + ": " + problem);
             }
         }
+        lines.addAll(crashOutput);
         lines.add("see 'mure explain " + serviceName() + "'");
         return lines;
     }
@@ -192,9 +215,12 @@ public final class Convergence {
         boolean inProgress = CurrentRollout.isInProgress(latest.getService());
         Verification verification = verification(latest, nowNanos);
         // The verification line already shows that tasks are being monitored.
-        boolean showWaitReasons = inProgress && !(verification instanceof ProgressSnapshot.Waiting);
+        boolean showWaitReasons =
+                (inProgress || isStopping(latest)) && !(verification instanceof ProgressSnapshot.Waiting);
         return new ProgressSnapshot(rollbackReason, overall,
                 slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(latest, slots),
+                slots > MAX_SLOT_LINES ? List.of(SlotPhases.summary(latest)) : SlotPhases.of(latest),
+                evaluate(nowNanos) instanceof ConvergenceResult.Pending ? crashOutput : List.of(),
                 showWaitReasons ? waitReasons.lines(nowNanos) : List.of(),
                 inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
                 verification);
@@ -203,7 +229,7 @@ public final class Convergence {
     private ProgressSnapshot waitingForSchedule(ServiceView job) {
         String nextRun = new ScheduleText(job.getSpec().getSchedule()).nextRun(job.getScheduleStatus());
         String hint = "'mure service update --force " + serviceName() + "' runs it now";
-        return new ProgressSnapshot("", "job: " + nextRun, List.of(), List.of(), Optional.empty(),
+        return new ProgressSnapshot("", "job: " + nextRun, List.of(), List.of(), List.of(), List.of(), Optional.empty(),
                 new ProgressSnapshot.Converged(name, hint));
     }
 
@@ -256,7 +282,7 @@ public final class Convergence {
         if (!allRunning) {
             return failureDetected ? new ProgressSnapshot.FailureDetected() : new ProgressSnapshot.NotStarted();
         }
-        if (result instanceof ConvergenceResult.Stopped) {
+        if (result instanceof ConvergenceResult.Stopped || isStopping(progress)) {
             return new ProgressSnapshot.NotStarted();
         }
         long remainingMonitorMillis =

@@ -1,6 +1,7 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
+import dev.mure.cli.process.TimeSource;
+import dev.mure.cli.progress.ProgressSnapshot.Phase;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,18 +11,22 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Prints one line per relevant change, for files and pipes. Like Docker, omits the task states before RUNNING. */
+/** Prints one line per relevant change, for files and pipes. */
 public final class LineDisplay implements ProgressDisplay {
     /** An estimate that grew by less than this is not printed again. */
     private static final Duration ESTIMATE_TOLERANCE = Duration.ofSeconds(5);
+    private static final Duration SUMMARY_INTERVAL = Duration.ofSeconds(5);
 
     private final PrintStream out;
-    /** The last error or final state of each slot, so that a persistent error is printed only once. */
-    private final Map<String, SlotLine> lastReported = new HashMap<>();
+    private final TimeSource time;
+    private final Map<Integer, Phase> printedPhases = new HashMap<>();
+    private long lastPhaseNanos;
+    private boolean printedCrash;
     private @Nullable ProgressSnapshot last;
 
-    public LineDisplay(PrintStream out) {
+    public LineDisplay(PrintStream out, TimeSource time) {
         this.out = out;
+        this.time = time;
     }
 
     @Override
@@ -32,12 +37,17 @@ public final class LineDisplay implements ProgressDisplay {
                 && (previous == null || !previous.rollbackReason().equals(snapshot.rollbackReason()))) {
             lines.add("rollback: " + snapshot.rollbackReason());
         }
+        addPhases(snapshot, lines);
+        if (!printedCrash) {
+            printedCrash = lines.addAll(snapshot.crashOutput());
+        }
         if (previous == null || !previous.overall().equals(snapshot.overall())) {
             lines.add(snapshot.overall());
         }
-        addSlots(snapshot, previous, lines);
+        List<String> phases = printedPhases.values().stream().map(Phase::line).toList();
         for (String reason : snapshot.waitingFor()) {
-            if (previous == null || !WaitReason.isAmong(reason, previous.waitingFor())) {
+            if (!WaitReason.isAmong(reason, phases)
+                    && (previous == null || !WaitReason.isAmong(reason, previous.waitingFor()))) {
                 lines.add("waiting: " + reason);
             }
         }
@@ -57,17 +67,15 @@ public final class LineDisplay implements ProgressDisplay {
         }
     }
 
-    private void addSlots(ProgressSnapshot snapshot, @Nullable ProgressSnapshot previous, List<String> lines) {
-        for (int i = 0; i < snapshot.slots().size(); i++) {
-            SlotLine slot = snapshot.slots().get(i);
-            SlotLine reported = lastReported.get(slot.id());
-            boolean isNew = previous == null || i >= previous.slots().size();
-            if (isNew || (!slot.error().isEmpty() && (reported == null || !reported.error().equals(slot.error())))) {
-                // Two spaces, as in Docker's output.
-                lines.add(slot.id() + ": " + (slot.error().isEmpty() ? " " : slot.error()));
-            }
-            if (!slot.error().isEmpty() || slot.position() == SlotLine.END) {
-                lastReported.put(slot.id(), slot);
+    private void addPhases(ProgressSnapshot snapshot, List<String> lines) {
+        for (Phase phase : snapshot.phases()) {
+            Phase printed = printedPhases.get(phase.slot());
+            boolean due =
+                    phase.slot() != Phase.ALL_SLOTS || time.nanoTime() - lastPhaseNanos >= SUMMARY_INTERVAL.toNanos();
+            if (printed == null || (due && !printed.key().equals(phase.key()))) {
+                lines.add(phase.line().replace('\n', ' '));
+                printedPhases.put(phase.slot(), phase);
+                lastPhaseNanos = time.nanoTime();
             }
         }
     }

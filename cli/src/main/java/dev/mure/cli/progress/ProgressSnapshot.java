@@ -10,16 +10,25 @@ import java.util.Optional;
  *
  * @param rollbackReason the reason for the rollback, in Docker's wording; empty if there is no rollback
  * @param overall for example {@code overall progress: 1 out of 3 tasks}
- * @param slots one line per slot; empty if there are too many to show
+ * @param slots one bar per slot, for a terminal; empty if there are too many to show
+ * @param phases one sentence per slot, for a log; a summary if there are too many to show
+ * @param crashOutput the last output of a task that crashed, with a heading; may be empty
  * @param waitingFor the conditions that block the rollout, one line each
  * @param remaining estimated time until the rollout completes if nothing fails; empty if unknown
  * @param verification the state of the monitoring that starts once all tasks are running
  */
-public record ProgressSnapshot(String rollbackReason, String overall, List<SlotLine> slots, List<String> waitingFor,
-        Optional<Duration> remaining, Verification verification) {
+public record ProgressSnapshot(String rollbackReason, String overall, List<SlotLine> slots, List<Phase> phases,
+        List<String> crashOutput, List<String> waitingFor, Optional<Duration> remaining, Verification verification) {
     public ProgressSnapshot {
         slots = List.copyOf(slots);
+        phases = List.copyOf(phases);
+        crashOutput = List.copyOf(crashOutput);
         waitingFor = List.copyOf(waitingFor);
+    }
+
+    /** The phase of a slot. Unlike the line, which may have a countdown, the key changes only with the phase. */
+    public record Phase(int slot, String key, String line) {
+        static final int ALL_SLOTS = 0;
     }
 
     /**

@@ -44,7 +44,7 @@ final class SlotLines {
     }
 
     /** Returns the short node id, which identifies a task of a global service. */
-    private static String shortNodeId(Task task) {
+    static String shortNodeId(Task task) {
         return DockerText.shortId(task.getOnlyNodeId().isEmpty() ? task.getNodeId() : task.getOnlyNodeId());
     }
 

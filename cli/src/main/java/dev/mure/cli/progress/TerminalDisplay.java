@@ -40,6 +40,7 @@ public final class TerminalDisplay implements ProgressDisplay {
         for (SlotLine slot : snapshot.slots()) {
             lines.add(slot.id() + ": " + formatSlot(slot, idWidth));
         }
+        lines.addAll(snapshot.crashOutput());
         for (String reason : snapshot.waitingFor()) {
             lines.add("waiting: " + reason);
         }

@@ -12,6 +12,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.ProgressSnapshot.Phase;
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.client.outcome.UpdateGoals;
@@ -58,7 +59,9 @@ class ConvergenceTest {
         assertThat(snapshot(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
                 List.of(new SlotLine("1/3", "running", 9, ""), new SlotLine("2/3", "preparing", 6, ""),
                         new SlotLine("3/3", "", 0, "")),
-                List.of(), Optional.empty(), new ProgressSnapshot.NotStarted()));
+                List.of(new Phase(1, "redis.1 runs on h1", "redis.1 runs on h1"),
+                        new Phase(2, "redis.2 is being prepared on h2", "redis.2 is being prepared on h2")),
+                List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotStarted()));
     }
 
     @Test
@@ -367,7 +370,7 @@ class ConvergenceTest {
         convergence.observe(progress(1, SampleViews.running(1, 1), waiting), 0);
 
         assertThat(convergence.evaluate(601 * SECOND)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
-                stopped -> assertThat(stopped.details()).containsExactly("2/3: no suitable node",
+                stopped -> assertThat(stopped.details()).containsExactly("redis.2: no suitable node",
                         "see 'mure explain redis'"));
     }
 
@@ -407,7 +410,7 @@ class ConvergenceTest {
 
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
                 "service not stable: 1 out of 2 tasks run, the others will not be restarted",
-                List.of("1/2: task: non-zero exit (1)", "see 'mure explain redis'")));
+                List.of("redis.1: task: non-zero exit (1)", "see 'mure explain redis'")));
     }
 
     @Test

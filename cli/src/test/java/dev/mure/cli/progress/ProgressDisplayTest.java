@@ -3,6 +3,7 @@ package dev.mure.cli.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
+import dev.mure.cli.testing.FakeTime;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,7 @@ class ProgressDisplayTest {
     private static ProgressSnapshot snapshot(int running, ProgressSnapshot.Verification verification,
             SlotLine... slots) {
         return new ProgressSnapshot("", "overall progress: " + running + " out of 2 tasks", List.of(slots), List.of(),
-                Optional.empty(),
-                verification);
+                List.of(), List.of(), Optional.empty(), verification);
     }
 
     private static SlotLine running(String id) {
@@ -31,30 +31,6 @@ class ProgressDisplayTest {
         String text = bytes.toString(StandardCharsets.UTF_8);
         bytes.reset();
         return text;
-    }
-
-    @Test
-    void lineDisplayWritesALinePerChange() {
-        LineDisplay display = new LineDisplay(out);
-        SlotLine failed = new SlotLine("2/2", "", 0, "task: non-zero exit (1)");
-
-        display.show(snapshot(0, new ProgressSnapshot.NotStarted(), SlotLine.blank("1/2"), SlotLine.blank("2/2")));
-        assertThat(takeOutput()).isEqualTo("overall progress: 0 out of 2 tasks\n1/2:  \n2/2:  \n");
-        display.show(snapshot(0, new ProgressSnapshot.NotStarted(), new SlotLine("1/2", "preparing", 6, ""),
-                SlotLine.blank("2/2")));
-        assertThat(takeOutput()).isEmpty();
-        display.show(snapshot(1, new ProgressSnapshot.NotStarted(), running("1/2"), failed));
-        assertThat(takeOutput()).isEqualTo("overall progress: 1 out of 2 tasks\n2/2: task: non-zero exit (1)\n");
-        display.show(snapshot(2, new ProgressSnapshot.Waiting(5), running("1/2"), running("2/2")));
-        assertThat(takeOutput()).isEqualTo(
-                "overall progress: 2 out of 2 tasks\nverify: Waiting 5 seconds to verify that tasks are stable...\n");
-        display.show(snapshot(2, new ProgressSnapshot.Waiting(4), running("1/2"), running("2/2")));
-        assertThat(takeOutput()).isEmpty();
-        display.show(snapshot(1, new ProgressSnapshot.FailureDetected(), running("1/2"), failed));
-        assertThat(takeOutput()).isEqualTo(
-                "overall progress: 1 out of 2 tasks\n2/2: task: non-zero exit (1)\nverify: Detected task failure\n");
-        display.show(snapshot(2, new ProgressSnapshot.Converged("web", ""), running("1/2"), running("2/2")));
-        assertThat(takeOutput()).isEqualTo("overall progress: 2 out of 2 tasks\nverify: Service web converged\n");
     }
 
     @Test
@@ -95,13 +71,13 @@ class ProgressDisplayTest {
     }
 
     private static ProgressSnapshot waiting(int secondsLeft, String... reasons) {
-        return new ProgressSnapshot("", "overall progress: 1 out of 2 tasks", List.of(), List.of(reasons),
-                Optional.of(Duration.ofSeconds(secondsLeft)), new ProgressSnapshot.NotStarted());
+        return new ProgressSnapshot("", "overall progress: 1 out of 2 tasks", List.of(), List.of(), List.of(),
+                List.of(reasons), Optional.of(Duration.ofSeconds(secondsLeft)), new ProgressSnapshot.NotStarted());
     }
 
     @Test
     void writesWaitReasonsAndTheEstimateOnlyWhenTheyChange() {
-        LineDisplay display = new LineDisplay(out);
+        LineDisplay display = new LineDisplay(out, new FakeTime());
 
         display.show(waiting(80, "delay: 8s left until the next slot", "web.2 waits for a node"));
         assertThat(takeOutput()).isEqualTo("""
@@ -118,26 +94,16 @@ class ProgressDisplayTest {
     }
 
     @Test
-    void doesNotRepeatAnUnchangedError() {
-        LineDisplay display = new LineDisplay(out);
-        SlotLine failed = new SlotLine("1/2", "", 0, "task: non-zero exit (1)");
-
-        display.show(snapshot(0, new ProgressSnapshot.NotStarted(), failed));
-        display.show(snapshot(0, new ProgressSnapshot.NotStarted(), SlotLine.blank("1/2")));
-        display.show(snapshot(0, new ProgressSnapshot.NotStarted(), failed));
-        assertThat(takeOutput()).isEqualTo("overall progress: 0 out of 2 tasks\n1/2: task: non-zero exit (1)\n");
-    }
-
-    @Test
     void showsARollbackFromStartToFinish() {
         ProgressSnapshot started =
                 new ProgressSnapshot("manually requested rollback",
                         "overall progress: rolling back update: 1 out of 2 tasks",
-                        List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotStarted());
+                        List.of(), List.of(), List.of(), List.of(), Optional.empty(),
+                        new ProgressSnapshot.NotStarted());
         ProgressSnapshot done =
                 new ProgressSnapshot("manually requested rollback",
                         "overall progress: rolling back update: 2 out of 2 tasks",
-                        List.of(), List.of(), Optional.empty(),
+                        List.of(), List.of(), List.of(), List.of(), Optional.empty(),
                         new ProgressSnapshot.Converged("web", "rollback: rollback completed"));
         String text = """
                 rollback: manually requested rollback
@@ -147,7 +113,7 @@ class ProgressDisplayTest {
                 rollback: rollback completed
                 """;
 
-        LineDisplay lines = new LineDisplay(out);
+        LineDisplay lines = new LineDisplay(out, new FakeTime());
         lines.show(started);
         lines.show(done);
         assertThat(takeOutput()).isEqualTo(text);

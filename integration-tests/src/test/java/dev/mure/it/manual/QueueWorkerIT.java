@@ -187,8 +187,7 @@ class QueueWorkerIT {
     /** The recipe relies on this wait before it removes the stack. */
     private void scaleToZeroAndBack() throws IOException {
         String worker = startJob("scale");
-        RunningCli scale =
-                mure.startTyping(recipeStep("mure service scale").command() + " && " + recipeStep("while").command());
+        RunningCli scale = mure.startTyping(recipeStep("mure service scale").command());
         awaitStopSignal(worker);
         assertKeepsRunning("a3", worker, OBSERVATION);
         finishJob("scale", scale).succeeded();

@@ -72,6 +72,6 @@ public final class ChangeFollower {
         }
         return environment.screen().isTerminal()
                 ? new TerminalDisplay(environment.out(), environment.screen().columns())
-                : new LineDisplay(environment.out());
+                : new LineDisplay(environment.out(), environment.time());
     }
 }

@@ -303,10 +303,10 @@ class RolloutTest extends TestWithManager {
 
         assertThat(mure("rollout", "watch", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 redis: revision 1 -> 2
+                redis.1 runs on h1
+                redis.2 runs on h2
                 overall progress: 2 out of 3 tasks
-                1/3: \s
-                2/3: \s
-                3/3: \s
+                redis.3 runs on h3
                 overall progress: 3 out of 3 tasks
                 verify: Service redis converged
                 """, ""));

@@ -356,7 +356,8 @@ class ServiceCreateTest extends TestWithManager {
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out())
-                .startsWith(SampleViews.REDIS_ID + "\noverall progress: 0 out of 3 tasks\n1/3:  \n2/3:  \n3/3:  \n"
+                .startsWith(SampleViews.REDIS_ID + "\noverall progress: 0 out of 3 tasks\n"
+                        + "redis.1 runs on h1\nredis.2 runs on h2\nredis.3 runs on h3\n"
                         + "overall progress: 3 out of 3 tasks\n")
                 .endsWith("verify: Service " + SampleViews.REDIS_ID + " converged\n");
         assertThat(WatchServiceRequest.parser().parseFrom(manager.bodies("WatchService").getFirst(), 5,

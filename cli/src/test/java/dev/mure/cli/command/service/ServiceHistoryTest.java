@@ -96,9 +96,9 @@ class ServiceHistoryTest extends TestWithManager {
                         rolling back to revision 1
                         rollback: manually requested rollback
                         overall progress: rolling back update: 0 out of 3 tasks
-                        1/3: \s
-                        2/3: \s
-                        3/3: \s
+                        redis.1 runs on h1
+                        redis.2 runs on h2
+                        redis.3 runs on h3
                         overall progress: rolling back update: 3 out of 3 tasks
                         verify: Service redis converged
                         rollback: rollback completed

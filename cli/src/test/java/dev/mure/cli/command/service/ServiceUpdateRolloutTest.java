@@ -54,11 +54,11 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         assertThat(mure("service", "update", "--image", "redis:3.0.7", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 redis
                 overall progress: 0 out of 3 tasks
-                1/3: \s
-                2/3: \s
-                3/3: \s
+                redis.1 runs on h1
                 overall progress: 1 out of 3 tasks
+                redis.2 runs on h2
                 overall progress: 2 out of 3 tasks
+                redis.3 runs on h3
                 overall progress: 3 out of 3 tasks
                 verify: Service redis converged
                 """, ""));
@@ -112,11 +112,11 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 .isEqualTo(new CliRun(ExitCode.ROLLED_BACK, """
                         redis
                         overall progress: 0 out of 3 tasks
-                        1/3: \s
-                        2/3: \s
-                        3/3: \s
                         rollback: update rolled back due to failure or early termination of task 7ial (target: revision 1)
+                        redis.1 runs on h1
+                        redis.2 runs on h2
                         overall progress: rolling back update: 2 out of 3 tasks
+                        redis.3 runs on h3
                         overall progress: rolling back update: 3 out of 3 tasks
                         verify: Service redis converged
                         rollback: rollback completed

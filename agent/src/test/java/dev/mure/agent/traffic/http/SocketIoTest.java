@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.v1.RouteTarget;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ class SocketIoTest extends HttpProxyFixture {
                 new ProcessBuilder("node", "--no-warnings", script, "server", name).redirectErrorStream(true).start();
         resources.add(server::destroy);
         return node.addTask(name,
-                new InetSocketAddress("127.0.0.1", Integer.parseInt(server.inputReader().readLine())));
+                new InetSocketAddress(InetAddress.getLoopbackAddress(),
+                        Integer.parseInt(server.inputReader().readLine())));
     }
 }

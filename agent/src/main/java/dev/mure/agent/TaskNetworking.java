@@ -171,7 +171,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         }
         List<Attachment> attachments = new ArrayList<>();
         for (NetworkAddress address : task.getAddressesList()) {
-            attachments.add(new Attachment(networks.join(address.getNetworkId(), JOIN_TIMEOUT), address.getAddress()));
+            attachments.add(new Attachment(networks.join(address, JOIN_TIMEOUT), address.getAddress()));
         }
         listenForDns();
         updateDnsTable();

@@ -102,11 +102,7 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
      * untouched.
      */
     static boolean includesNode(NetworkTable table, String nodeId) {
-        return AddressRange.parse(table.mesh().getSubnet()).isPresent() && findNode(table, nodeId).isPresent();
-    }
-
-    private static Optional<MeshNode> findNode(NetworkTable table, String nodeId) {
-        return table.mesh().getNodesList().stream().filter(node -> node.getNodeId().equals(nodeId)).findFirst();
+        return AddressRange.parse(table.mesh().getSubnet()).isPresent() && table.numberOf(nodeId) > 0;
     }
 
     /**
@@ -117,7 +113,7 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
      */
     static DataPath of(NetworkTable table, String nodeId, String meshDevice, HostNetworkState host) {
         AddressRange mesh = AddressRange.parse(table.mesh().getSubnet()).orElseThrow();
-        int nodeNumber = findNode(table, nodeId).orElseThrow().getNumber();
+        int nodeNumber = table.numberOf(nodeId);
         Map<String, String> rejected = new TreeMap<>();
         List<MeshNetwork> accepted = new ArrayList<>();
         for (MeshNetwork network : table.mesh().getNetworksList()) {

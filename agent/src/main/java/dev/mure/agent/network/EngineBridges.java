@@ -68,6 +68,15 @@ final class EngineBridges {
                 .toList();
     }
 
+    /** True if recreating the bridges would harm a plain container. Even a stopped one could not start again. */
+    boolean hasPlainContainers() throws IOException, InterruptedException {
+        try {
+            return engine.hasPlainContainers(existing.values().stream().map(ExistingBridge::name).toList());
+        } catch (ContainerRuntimeException e) {
+            throw new IOException(e.reason(), e);
+        }
+    }
+
     /** Returns the reason why the engine failed to create or remove the network's bridge. */
     Optional<String> error(String networkId) {
         return Optional.ofNullable(errors.get(networkId));

@@ -72,7 +72,9 @@ final class KernelConfigurator {
         link.configure(path, host, mtu);
         List<Bridge> bridges = new ArrayList<>();
         for (Bridge bridge : path.bridges()) {
-            if (host.link(bridge.device()).filter(Link::up).isPresent()) {
+            // A bridge of the node's previous mesh number can have no route from the new gateway.
+            if (host.link(bridge.device()).filter(found -> found.up() && found.addresses().contains(bridge.gateway()))
+                    .isPresent()) {
                 bridges.add(bridge);
             }
         }
@@ -146,8 +148,10 @@ final class KernelConfigurator {
                 .forEach(route -> changes
                         .add("route replace " + route.destination() + " dev " + route.device() + " src "
                                 + route.source()));
+        // Routes from a previous mesh address have vanished with it.
         actual.stream()
                 .filter(route -> route.device().equals(device)
+                        && (route.source().isEmpty() || route.source().equals(path.address()))
                         && desired.stream().noneMatch(other -> other.destination().equals(route.destination())))
                 .forEach(route -> changes.add("route del " + route.destination() + " dev " + device));
         for (Bridge bridge : bridges) {

@@ -1,8 +1,10 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.node.AddressRange;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNode;
+import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
 import java.util.List;
 import java.util.Set;
@@ -26,6 +28,30 @@ public record NetworkTable(Mesh mesh, List<Route> routes) {
         }
         Set<String> unready = routes.stream().map(Route::getUnreadyNodeId).collect(Collectors.toSet());
         return mesh.getNodesList().stream().filter(node -> !unready.contains(node.getNodeId())).toList();
+    }
+
+    /** Returns the node's mesh number; 0 if it has none. */
+    int numberOf(String nodeId) {
+        return mesh.getNodesList().stream().filter(node -> node.getNodeId().equals(nodeId))
+                .mapToInt(MeshNode::getNumber)
+                .findFirst().orElse(0);
+    }
+
+    /** True if a network has no subnet for the node. */
+    boolean shutsOut(String nodeId) {
+        int number = numberOf(nodeId);
+        return mesh.getNetworksList().stream().flatMap(network -> DataPath.layoutOf(network).stream())
+                .anyMatch(layout -> layout.maxNodes() < number);
+    }
+
+    /** True if the address is in the node's subnet of its network. */
+    boolean isOnNode(NetworkAddress address, String nodeId) {
+        int number = numberOf(nodeId);
+        return mesh.getNetworksList().stream().filter(network -> network.getId().equals(address.getNetworkId()))
+                .flatMap(network -> DataPath.layoutOf(network).stream())
+                .anyMatch(layout -> number <= layout.maxNodes()
+                        && AddressRange.parse(address.getAddress()).filter(layout.nodeSubnet(number)::contains)
+                                .isPresent());
     }
 
     /** True if both tables result in the same network configuration. Most route changes affect only published ports. */

@@ -5,6 +5,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.node.Deadline;
 import dev.mure.v1.HostCondition;
+import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkMembership;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +35,7 @@ public final class NodeNetworks implements AutoCloseable {
 
     /** Bounds how long the rules stay missing after a firewall reload has flushed them. */
     private static final Duration KERNEL_RESYNC_INTERVAL = Duration.ofSeconds(5);
+    private static final String NOT_SENT = "the managers have not sent it to this node yet";
     private static final Duration ENGINE_RESYNC_INTERVAL = Duration.ofSeconds(15);
 
     /**
@@ -74,6 +76,7 @@ public final class NodeNetworks implements AutoCloseable {
     private final AtomicBoolean needsFullReconcile = new AtomicBoolean();
     /** Signals that the membership has changed and should be reported soon. */
     private final Semaphore changeSignal = new Semaphore(0);
+    private volatile boolean wantsLowerNumber;
     private boolean stopped;
 
     /**
@@ -103,7 +106,8 @@ public final class NodeNetworks implements AutoCloseable {
      */
     public NetworkMembership membership() throws InterruptedException {
         return readiness.membership(applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of()),
-                bridges.map(EngineBridges::outdated).orElse(List.of()), localMtu());
+                bridges.map(EngineBridges::outdated).orElse(List.of()), localMtu()).toBuilder()
+                .setWantsLowerNumber(wantsLowerNumber).build();
     }
 
     private Optional<Integer> localMtu() {
@@ -146,7 +150,8 @@ public final class NodeNetworks implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         boolean sameNetworks = table.filter(current -> current.mesh().getNetworksList()
-                .equals(desired.mesh().getNetworksList())).isPresent();
+                .equals(desired.mesh().getNetworksList())
+                && hasSameNumber(current, desired)).isPresent();
         table = Optional.of(desired);
         Loops running = loops.orElseGet(
                 () -> new Loops(ReconcileLoop.start("networks", KERNEL_RESYNC_INTERVAL, this::reconcileKernel),
@@ -200,7 +205,10 @@ public final class NodeNetworks implements AutoCloseable {
             if (bridges.get().reconcile(applied.get().path(), applied.get().mtu())) {
                 onContainersChanged();
             }
-            if (!bridges.get().outdated().equals(previous)) {
+            boolean wants = applied.filter(state -> state.table().shutsOut(settings.nodeId())).isPresent()
+                    && !bridges.get().hasPlainContainers();
+            if (!bridges.get().outdated().equals(previous) || wants != wantsLowerNumber) {
+                wantsLowerNumber = wants;
                 changeSignal.release();
             }
         }
@@ -231,7 +239,7 @@ public final class NodeNetworks implements AutoCloseable {
             CompletableFuture<Void> changeSignal = tableUpdated;
             if (table.stream().flatMap(current -> current.mesh().getNetworksList().stream())
                     .noneMatch(network -> network.getId().equals(networkId))) {
-                await(changeSignal, deadline, networkId, () -> "the managers have not sent it to this node yet");
+                await(changeSignal, deadline, networkId, () -> NOT_SENT);
                 continue;
             }
             Loops running = loops.orElseThrow(() -> failure(networkId, "the agent is shutting down"));
@@ -255,10 +263,28 @@ public final class NodeNetworks implements AutoCloseable {
         }
     }
 
+    /** As {@link #join(String, Duration)}, for a task, which may arrive before the node's new mesh number. */
+    public String join(NetworkAddress address, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
+        while (true) {
+            CompletableFuture<Void> updated = tableUpdated;
+            if (table.filter(current -> current.isOnNode(address, settings.nodeId())).isPresent()) {
+                return join(address.getNetworkId(), deadline.remaining());
+            }
+            await(updated, deadline, address.getNetworkId(), () -> NOT_SENT);
+        }
+    }
+
     /** True if the kernel has been configured for the network's bridge since the bridge was created. */
     private boolean isReady(String networkId, EngineBridges.ExistingBridge network) {
         return applied.filter(current -> current.bridges().contains(DataPath.device(networkId))
+                && table.filter(desired -> hasSameNumber(desired, current.table())).isPresent()
                 && current.startedNanos() - network.createdNanos() >= 0).isPresent();
+    }
+
+    private boolean hasSameNumber(NetworkTable first, NetworkTable second) {
+        return first.numberOf(settings.nodeId()) == second.numberOf(settings.nodeId());
     }
 
     private static void await(CompletableFuture<Void> future, Deadline deadline, String networkId,

@@ -500,6 +500,28 @@ class NodeNetworksTest {
     }
 
     @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void aTaskThatArrivesBeforeItsNodesNewNumberWaitsForTheNewBridge() throws Exception {
+        TestHost host = lan.host(3);
+        NetworkAddress address = NetworkAddress.newBuilder().setNetworkId(BACK).setAddress("10.64.66.2").build();
+        host.removeContainers("back3");
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> host.networks().join(address, Duration.ofSeconds(1)))
+                .withMessageContaining("have not sent it");
+
+        mesh = mesh.toBuilder().setNodes(2, mesh.getNodes(2).toBuilder().setNumber(4)).build();
+        var _ = host.networks().apply(new NetworkTable(mesh, List.of()));
+        host.runServer("back3", host.networks().join(address, TIMEOUT), address.getAddress());
+
+        assertThat(host.networks().nameServers()).startsWith("10.127.240.4");
+        apply(webRoute());
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(host.request("back3", BACK2)).contains("back2 10.64.66.2"));
+        assertThat(host.run("ip", "-4", "route", "show", "table", "all")).doesNotContain("10.64.65.129",
+                "10.127.240.3");
+    }
+
+    @Test
     @Order(Integer.MAX_VALUE)
     void leavingRemovesAllNetworkState() throws Exception {
         for (TestHost host : lan.hosts()) {

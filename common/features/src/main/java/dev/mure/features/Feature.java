@@ -51,6 +51,8 @@ public enum Feature {
     /** Agents save the logs of all tasks that end, and filter logs. */
     LOG_SEARCH(LogRange.getDescriptor(), LogRange.GREP_FIELD_NUMBER),
     LOG_SEARCH_IGNORING_CASE(LogRange.getDescriptor(), LogRange.IGNORE_CASE_FIELD_NUMBER),
+    /** Agents ask for a lower mesh number, and rebuild their bridges for it. */
+    RENUMBERING(21),
     ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);
 
     private final int level;

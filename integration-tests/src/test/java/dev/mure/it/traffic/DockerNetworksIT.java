@@ -1,19 +1,26 @@
 package dev.mure.it.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.SystemCommand;
+import dev.mure.v1.NodeView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,9 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long")
 @Tag("networks")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DockerNetworksIT {
 
-    private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");
+    private static final EngineHosts HOSTS = new EngineHosts("m1", "w2", "w3");
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
@@ -134,5 +142,66 @@ class DockerNetworksIT {
         docker.type(compose + " up -d").succeeded();
         assertThat(docker.type(state).succeeded()).contains("running").isEqualTo(first);
         docker.type(compose + " down").succeeded();
+    }
+
+    /** Runs last, because it removes w2. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void inANewPoolAShutOutNodeTakesTheSubnetsOfARemovedOne() {
+        manager.type("docker network create -d overlay --attachable old").succeeded();
+        worker.type("docker run --rm --network old redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
+        assertThat(manager.run("swarm", "update", "--default-addr-pool", "10.200.0.0/16",
+                "--default-addr-pool-mask-length", "26").succeeded())
+                .contains("7 nodes", "Still outside the pool: old");
+        assertThat(manager.type("docker swarm update --task-history-limit 4 && docker info").succeeded())
+                .contains("Default Address Pool: 10.200.0.0/16", "SubnetSize: 26");
+        manager.type("docker network rm old").succeeded();
+        manager.type("docker network create -d overlay --attachable --subnet 10.200.64.0/18 large").succeeded();
+        worker.type("docker run -d --network large redis:3.0.6").succeeded();
+
+        // Each lost identity is a node that is down, and keeps its number.
+        cluster.join("w3");
+        awaitNumberOfW3(3);
+        for (int number = 4; number <= 8; number++) {
+            cluster.reinstall(cluster.agent("w3"));
+            awaitNumberOfW3(number);
+        }
+        cluster.awaitReady();
+        MureCli shutOut = cliOn("w3");
+        shutOut.type("docker run --name stopped --network large redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
+        manager.type("docker network create -d overlay small").succeeded();
+
+        // The machine goes on running, with its container and its WireGuard interface.
+        cluster.agent("w2").kill();
+        cluster.untrack(cluster.agent("w2"));
+        manager.run("node", "rm", "--force", "w2").succeeded();
+        String create = "docker service create -q --network small --network large --constraint node.hostname==";
+        manager.type(create + "w3 -d --name db redis:3.0.6").succeeded();
+        manager.type(create + "m1 --name web redis:3.0.6").succeeded();
+        assertThat(manager.run("explain").out()).contains("network small has addresses for 7 nodes only",
+                "even stopped ones");
+
+        shutOut.type("docker start -a stopped && docker rm stopped").succeeded();
+        awaitNumberOfW3(2);
+        for (List<String> call : List.of(List.of("web.1", "db"), List.of("db.1", "web"),
+                List.of("web.1", "10.200.0.18"),
+                List.of("web.1", "10.200.68.192"))) {
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
+                    manager.run("exec", call.getFirst(), "redis-cli", "-h", call.getLast(), "PING").out())
+                    .contains("PONG"));
+        }
+        assertThat(manager.run("service", "ps", "-q", "db").succeeded().lines()).as("no task has failed").hasSize(1);
+        for (String node : List.of("m1", "w3")) {
+            List<String> routes = new ArrayList<>(HOSTS.network().host(node).launcher());
+            routes.addAll(List.of("sh", "-c", "ip -4 route show table all; wg show mure-wg allowed-ips"));
+            assertThat(SystemCommand.run(routes)).contains("10.200.240.2").doesNotContain("10.64.", "10.127.",
+                    "10.200.240.8", "10.200.71.128");
+        }
+    }
+
+    private void awaitNumberOfW3(int number) {
+        await("w3 has number " + number).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> cluster.reader().nodes().stream().map(NodeView::getNode)
+                        .anyMatch(node -> node.getName().equals("w3") && node.getMeshNumber() == number));
     }
 }

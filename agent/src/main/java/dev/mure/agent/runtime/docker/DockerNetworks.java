@@ -113,6 +113,20 @@ public final class DockerNetworks implements AutoCloseable {
         }
     }
 
+    /** True if a container that is not a task, running or not, is in one of the networks. */
+    public boolean hasPlainContainers(List<String> networkNames)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            return !networkNames.isEmpty() && engine.call("list containers", QUERY_TIMEOUT,
+                    docker -> docker.listContainersCmd().withShowAll(true).withNetworkFilter(networkNames).exec())
+                    .stream()
+                    .anyMatch(container -> container.getLabels() == null
+                            || !container.getLabels().containsKey(ContainerLabels.TASK));
+        } catch (EngineApiException e) {
+            throw failure("containers can't be listed", e);
+        }
+    }
+
     /** Returns the main process of the running container with each address, where there is one. */
     public Map<String, Long> processesByAddress(Set<String> addresses)
             throws ContainerRuntimeException, InterruptedException {

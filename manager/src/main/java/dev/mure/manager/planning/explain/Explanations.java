@@ -75,6 +75,7 @@ public final class Explanations {
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
         findings.addAll(ReceiverCauses.find(state, nowMillis));
+        new SmallNetworks(state).find().forEach(cause -> findings.add(Finding.ofCluster(cause)));
         nodeCauses.sharedHostnames().forEach(cause -> findings.add(Finding.ofCluster(cause)));
         DeployCertificateCauses.of(state, nowMillis).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(findings::addAll);

@@ -245,7 +245,7 @@ final class NetworkCauses {
         return node.getName() + " (" + node.getDescription().getTrafficAddress() + ")";
     }
 
-    private static String names(List<Node> nodes) {
+    static String names(List<Node> nodes) {
         return join(nodes.stream().map(Node::getName).toList());
     }
 

@@ -11,6 +11,7 @@ import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.NodeReference;
+import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.spec.placement.Constraints;
@@ -57,8 +58,9 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
             case DEVICE_MISSING -> PROVIDE_DEVICE;
             case NOT_SUPPORTED -> adviseOnUnsupported(service, spec(task), rejectedNodes);
             case NO_NETWORKS -> adviseOnNetworks(spec(task), rejectedNodes);
-            case NO_ADDRESS -> new Advice("create a larger network and move the service there",
-                    "mure network create --subnet RANGE NAME");
+            case NO_ADDRESS -> rejectedNodes.stream().filter(RejectedNode::isShutOut).findFirst()
+                    .map(shutOut -> new SmallNetworks(state).advise(shutOut.node(), TaskNetworks.of(spec(task))))
+                    .orElse(SmallNetworks.ENLARGE);
             case NO_GENERIC_RESOURCE ->
                     capacity.keepReservations(holds, data).orElseGet(() -> adviseOnGenericResource(service, task));
             case MAX_REPLICAS_REACHED -> new Advice("add a node, or allow more replicas per node",

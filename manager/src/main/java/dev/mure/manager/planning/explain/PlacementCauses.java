@@ -84,7 +84,10 @@ final class PlacementCauses {
         return new Cause(problem, Urgency.URGENCY_BROKEN, task.getStatus().getError(),
                 () -> advice.adviseOnTask(problem, task, rejected, holds(), data))
                 .addDetails(() -> Cause.truncate(
-                        rejected.stream().sorted(Comparator.comparing(node -> node.node().getName())).toList(),
+                        rejected.stream()
+                                .sorted(Comparator.comparing(RejectedNode::isShutOut).reversed()
+                                        .thenComparing(node -> node.node().getName()))
+                                .toList(),
                         node -> describeRejection(task, node)))
                 .setOrigins(() -> UnavailableNodes.origins(
                         rejected.stream().filter(node -> node.permanentFailure().isEmpty()).map(RejectedNode::node)));
@@ -135,6 +138,9 @@ final class PlacementCauses {
      * and active.
      */
     private static ProblemKind classify(List<RejectedNode> rejectedNodes) {
+        if (rejectedNodes.stream().anyMatch(RejectedNode::isShutOut)) {
+            return ProblemKind.NO_ADDRESS;
+        }
         List<RejectedNode> suitable = rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty()).toList();
         if (suitable.isEmpty()) {
             return PERMANENT_PROBLEMS.entrySet()

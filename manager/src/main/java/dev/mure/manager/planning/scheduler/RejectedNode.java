@@ -21,4 +21,9 @@ public record RejectedNode(Node node, PlacementFailure failure, Optional<Placeme
         reasons = List.copyOf(reasons);
         shortages = List.copyOf(shortages);
     }
+
+    /** True if the node is available and has the resources, but one of the task's networks has no subnet for it. */
+    public boolean isShutOut() {
+        return failure == PlacementFailure.ADDRESS && permanentFailure.isPresent();
+    }
 }

@@ -89,10 +89,11 @@ final class UnschedulableReasons {
     }
 
     /**
-     * Returns, for example, {@code : port 8080 is held by web.1}; empty if there are no details. Reasons that many
-     * nodes share come first.
+     * Returns, for example, {@code : port 8080 is held by web.1}; empty if there are no details. A network that shuts
+     * a node out comes first, and then the reasons that many nodes share.
      */
     static String summary(List<RejectedNode> rejectedNodes) {
+        TreeSet<String> shutOut = new TreeSet<>();
         TreeSet<String> sharedReasons = new TreeSet<>();
         TreeSet<String> nodeReasons = new TreeSet<>();
         for (RejectedNode rejected : rejectedNodes) {
@@ -100,15 +101,17 @@ final class UnschedulableReasons {
                 case NOT_AVAILABLE -> nodeReasons.addAll(rejected.reasons());
                 case NETWORK, ADDRESS ->
                         rejected.reasons()
-                                .forEach(reason -> nodeReasons.add(rejected.node().getName() + ": " + reason));
+                                .forEach(reason -> (rejected.isShutOut() ? shutOut : nodeReasons)
+                                        .add(rejected.node().getName() + ": " + reason));
                 default -> sharedReasons.addAll(rejected.reasons());
             }
         }
-        String shown = Stream.concat(sharedReasons.stream(), nodeReasons.stream()).limit(MAX_REASONS)
+        List<String> reasons = Stream.of(shutOut, sharedReasons, nodeReasons).flatMap(TreeSet::stream).toList();
+        String shown = reasons.stream().limit(MAX_REASONS)
                 .collect(Collectors.joining("; "));
         return shown.isEmpty()
                 ? ""
-                : ": " + shown + (sharedReasons.size() + nodeReasons.size() > MAX_REASONS ? "; …" : "");
+                : ": " + shown + (reasons.size() > MAX_REASONS ? "; …" : "");
     }
 
     private Optional<String> holder(HostPort port, String nodeId) {

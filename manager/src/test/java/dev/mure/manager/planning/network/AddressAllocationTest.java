@@ -2,9 +2,13 @@ package dev.mure.manager.planning.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkMembership;
@@ -140,5 +144,101 @@ class AddressAllocationTest {
         Route running = ServiceRoutes.of(web.settle().state(), web.service().getId()).orElseThrow();
         assertThat(running.getTargetsList()).hasSize(1);
         assertThat(running.getStartingList()).isEmpty();
+    }
+
+    /** Returns eight nodes, of which n8 has no subnet in the network {@code small}. */
+    private static Scenario withShutOutNode() {
+        return withShopNetwork(8).createNetwork("small", "10.90.0.0/26").agentFeatureLevel("n8", FeatureLevel.CURRENT);
+    }
+
+    private static Scenario askForLowerNumber(Scenario scenario, String node) {
+        return scenario.report(node,
+                agent -> agent.setNetworks(agent.getNetworks().toBuilder().setWantsLowerNumber(true)));
+    }
+
+    private static Scenario leave(Scenario scenario, String node) {
+        return scenario.commit(Mutation.newBuilder().setLeaveNode(node)).settleFor(6_000).nodeDown(node);
+    }
+
+    private static List<Explanation> explainAddresses(Scenario scenario) {
+        return new Explanations(scenario.state(), scenario.now(), ManagerObservations.HEALTHY).all().stream()
+                .filter(explanation -> explanation.getCause().equals("no-address")).toList();
+    }
+
+    @Test
+    void aNewWorkerRunsTasksAfter200HaveLeft() {
+        Scenario web = Scenario.nodes(201).createNetwork("shop", "10.80.0.0/18").create("v1", 0).attachNetworks("shop");
+        for (int i = 1; i <= 200; i++) {
+            leave(web.joinMesh("n" + i), "n" + i);
+        }
+
+        assertThat(web.joinMesh("n201").scale(1).settle().placement()).isEqualTo("1@n201");
+        assertThat(MeshView.of(web.state()).getNodesList()).hasSize(1);
+    }
+
+    @Test
+    void aLeavingNodeKeepsItsNumberWhileItsTasksMayRun() {
+        Scenario web = withShopNetwork(1).scale(1).settle();
+        Task task = web.newest(1);
+
+        web.commit(Mutation.newBuilder().setLeaveNode("n1")).nodeDown("n1");
+        assertThat(meshNumber(web, "n1")).isEqualTo(1);
+
+        assertThat(meshNumber(web.observe(task, TaskState.TASK_STATE_SHUTDOWN), "n1")).isZero();
+    }
+
+    @Test
+    void aShutOutNodeTakesAFreeNumberAfterItsLastTask() {
+        Scenario web = askForLowerNumber(withShutOutNode(), "n8").nodeDown("n1").scale(7).settle();
+        assertThat(List.of(meshNumber(web, "n1"), meshNumber(web, "n8"))).as("n1 is only down").containsExactly(1, 8);
+
+        leave(web, "n2").availability("n8", Node.Availability.DRAIN);
+        assertThat(meshNumber(web, "n8")).as("its task is still running").isEqualTo(8);
+
+        assertThat(meshNumber(web.settleFor(30_000), "n8")).isEqualTo(2);
+        assertThat(meshNumber(web.removeNode("n1"), "n8")).as("no longer shut out").isEqualTo(2);
+    }
+
+    @Test
+    void aNodeIsRenumberedOnlyWhileItsAgentAsksAndHasNoContainers() {
+        Scenario web = leave(withShutOutNode(), "n1");
+        assertThat(meshNumber(web, "n8")).as("the agent has not asked").isEqualTo(8);
+
+        Mutation.Builder containers = Mutation.newBuilder();
+        containers.getSetNodeContainersBuilder().setNodeId("n8").getContainersBuilder().addContainersBuilder();
+        assertThat(meshNumber(askForLowerNumber(web.commit(containers), "n8"), "n8")).as("a container").isEqualTo(8);
+
+        containers.getSetNodeContainersBuilder().clearContainers();
+        assertThat(meshNumber(web.nodeDown("n8").commit(containers), "n8")).as("down").isEqualTo(8);
+
+        assertThat(meshNumber(askForLowerNumber(web, "n8"), "n8")).isEqualTo(1);
+    }
+
+    @Test
+    void explainNotesANetworkThatKeepsAServiceFromNodes() {
+        Scenario web = withShutOutNode().scale(1).settle();
+        assertThat(explainAddresses(web)).as("the network is unused").isEmpty();
+
+        assertThat(explainAddresses(web.attachNetworks("small").settleFor(30_000))).extracting(Explanation::getSummary)
+                .containsExactly("network small has addresses for 7 nodes only, and none for n8");
+        assertThat(explainAddresses(web.availability("n8", Node.Availability.DRAIN))).isEmpty();
+    }
+
+    @Test
+    void explainNamesTheNetworkBeforeNodesThatAreDown() {
+        Scenario web = withShutOutNode().attachNetworks("small");
+        for (int i = 1; i <= 7; i++) {
+            web.nodeDown("n" + i);
+        }
+
+        Explanation pending = explainAddresses(web.scale(1).advance(60_000)).getFirst();
+        assertThat(pending.getSummary()).contains("): n8: network small has addresses for 7 nodes only;");
+        assertThat(pending.getDetails(0)).isEqualTo("n8: network small has addresses for 7 nodes only");
+        assertThat(pending.getCommand()).isEqualTo("mure node ls --filter status=down");
+
+        assertThat(explainAddresses(web.removeNode("n1")).getFirst().getCommand())
+                .isEqualTo("mure node update --availability drain n8");
+        assertThat(askForLowerNumber(web, "n8").placement()).isEqualTo("1@n8");
+        assertThat(addresses(web.newest(1))).containsExactly("10.90.0.10");
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.cluster.ManagerRoles;
 import dev.mure.it.cluster.TestImages;
+import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -12,6 +13,9 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Network;
 import dev.mure.testkit.FailureLogs;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -20,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
+import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
@@ -29,6 +35,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  */
 public final class SharedCluster
         implements
+            ExecutionCondition,
             BeforeAllCallback,
             BeforeEachCallback,
             AfterAllCallback,
@@ -44,6 +51,7 @@ public final class SharedCluster
     private final Supplier<AgentRuntime> runtime;
     private final Supplier<? extends Network> network;
     private final boolean pooled;
+    private final Map<String, SharedEngine> engines = new LinkedHashMap<>();
     private @Nullable ClusterHarness cluster;
     private boolean failed;
 
@@ -76,6 +84,19 @@ public final class SharedCluster
         return of(shape, () -> new AgentRuntime.Docker(socket.get()));
     }
 
+    /** Returns a dedicated cluster whose agents share this host, and each have their own {@link #engine}. */
+    public static SharedCluster ofEngines(ClusterShape shape) {
+        Map<String, SharedEngine> engines = new LinkedHashMap<>();
+        shape.agents().forEach(agent -> engines.put(agent, new SharedEngine()));
+        SharedCluster shared = of(shape, () -> {
+            Map<String, Path> sockets = new LinkedHashMap<>();
+            engines.forEach((agent, engine) -> sockets.put(agent, engine.get().socket()));
+            return new AgentRuntime.Engines(sockets);
+        });
+        shared.engines.putAll(engines);
+        return shared;
+    }
+
     public static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime) {
         return dedicated(shape, runtime, Network.Loopback::new);
     }
@@ -95,8 +116,27 @@ public final class SharedCluster
         return Objects.requireNonNull(cluster);
     }
 
+    public DockerEngine engine(String agent) {
+        return Objects.requireNonNull(engines.get(agent), agent).get();
+    }
+
+    public List<DockerEngine> engines() {
+        return engines.values().stream().map(SharedEngine::get).toList();
+    }
+
+    @Override
+    public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+        return engines.values().stream().findFirst().map(engine -> engine.evaluateExecutionCondition(context))
+                .orElse(ConditionEvaluationResult.enabled("starts no engine"));
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) {
+        for (SharedEngine engine : engines.values()) {
+            engine.beforeAll(context);
+            // JUnit closes the store's values after afterAll, also if the cluster has failed to start or to stop.
+            context.getStore(ExtensionContext.Namespace.create(this)).put(engine, engine.get());
+        }
         if (!pooled) {
             // Even an idle cluster takes CPU time from the others.
             pool(context).close();

@@ -3,10 +3,8 @@ package dev.mure.it.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
-import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
@@ -16,9 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -31,17 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class BindMountIT {
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine FIRST = new SharedEngine();
-
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine SECOND = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2),
-            () -> new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket())));
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(1, 2));
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
@@ -62,7 +48,7 @@ class BindMountIT {
         TaskView task = awaitNewTask("");
         assertThat(task.getNodeName()).isEqualTo(home);
 
-        DockerEngine engine = home.equals("a1") ? FIRST.get() : SECOND.get();
+        DockerEngine engine = SHARED.engine(home);
         engine.simulatePowerFailure();
         engine.restart();
         task = awaitNewTask(task.getTask().getId());

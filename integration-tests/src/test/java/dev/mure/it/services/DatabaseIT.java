@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
-import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
@@ -30,9 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -50,17 +46,7 @@ class DatabaseIT {
     private static final String SOCKET = "socket";
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine FIRST = new SharedEngine();
-
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine SECOND = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2),
-            () -> new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket())));
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(3, 2));
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
@@ -77,7 +63,7 @@ class DatabaseIT {
                 "--unixsocket", "/data/" + SOCKET, "--dir", "/data", "--appendonly", "yes", "--appendfsync", "always")
                 .succeeded();
         String nodeName = runningTask().getNodeName();
-        DockerEngine engine = nodeName.equals("a1") ? FIRST.get() : SECOND.get();
+        DockerEngine engine = SHARED.engine(nodeName);
         assertThat(sendCommand(engine, "SET created 1")).isEqualTo("+OK");
 
         mure.run("service", "update", "--image", "redis:3.0.7", "db").succeeded();

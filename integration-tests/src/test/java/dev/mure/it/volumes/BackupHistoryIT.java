@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.HostImages;
-import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
@@ -28,7 +26,6 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -51,17 +48,7 @@ class BackupHistoryIT {
     private static final long RESERVE_BYTES = 512L << 20;
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine SOURCE = new SharedEngine();
-
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine KEEPER = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2),
-            () -> new AgentRuntime.Engines(Map.of("a1", SOURCE.get().socket(), "a2", KEEPER.get().socket())));
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(1, 2));
 
     private enum Step {
         WRITE, WIPE, CHANGE_POLICY, REMOVE_STACK, CORRUPT, LOSE_PACK, FILL_DISK, OUTAGE, RESTORE
@@ -72,7 +59,7 @@ class BackupHistoryIT {
 
     private final MureCli mure = SHARED.get().cli();
     private final Random random = new Random(SEED);
-    private final Path file = SOURCE.get().volumePath("data").resolve("file");
+    private final Path file = SHARED.engine("a1").volumePath("data").resolve("file");
     private final Path keeperDisk = SHARED.get().directory().resolve("a2/agent/volumes");
     private final StringBuilder story = new StringBuilder("-Dmure.seed=" + SEED + "\n");
     /** The content of which each snapshot was taken. */
@@ -86,7 +73,7 @@ class BackupHistoryIT {
 
     @Test
     void everySnapshotRestoresOrIsReportedAndNoneIsGoneUnasked(@TempDir Path directory) throws IOException {
-        HostImages.createBusybox(SOURCE.get().api());
+        HostImages.createBusybox(SHARED.engine("a1").api());
         S3Server.createSecrets(mure);
         run("node", "update", "--label-add", "db=yes", "a1");
         Files.createDirectories(keeperDisk);
@@ -262,7 +249,8 @@ class BackupHistoryIT {
         for (Listed snapshot : sound) {
             String copy = "copy-" + snapshot.id;
             run("volume", "restore", "--snapshot", snapshot.id, "--as", copy, "--node", "a1", "data");
-            assertThat(SOURCE.get().volumePath(copy).resolve("file")).hasBinaryContent(content(snapshot).toByteArray());
+            assertThat(SHARED.engine("a1").volumePath(copy).resolve("file"))
+                    .hasBinaryContent(content(snapshot).toByteArray());
         }
         assertThat(list()).as("no restore has needed another location").containsAll(sound);
 

@@ -3,10 +3,8 @@ package dev.mure.it.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.HostImages;
-import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -18,9 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -34,33 +30,19 @@ class BackupMoveIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine FIRST = new SharedEngine();
-
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine SECOND = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedEngine THIRD = new SharedEngine();
-
-    @RegisterExtension
-    @Order(4)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), () -> new AgentRuntime.Engines(
-            Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket(), "a3", THIRD.get().socket())));
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(3, 3));
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @Test
     void theOldestSnapshotSurvivesRepeatedMovesAndAKilledLeader() throws IOException {
-        List.of(FIRST, SECOND, THIRD).forEach(engine -> HostImages.createBusybox(engine.get().api()));
+        SHARED.engines().forEach(engine -> HostImages.createBusybox(engine.api()));
         run("node update --availability pause a2");
         run("node update --availability drain a3");
         run("service create --no-resolve-image --name db --update-monitor 1s --mount source=data,target=/data bb:1");
         run("volume update --backup-schedule @yearly --backup-max-pause 2m data");
-        Path file = FIRST.get().volumePath("data").resolve("file");
+        Path file = SHARED.engine("a1").volumePath("data").resolve("file");
         Files.writeString(file, "oldest");
         run("volume backup data");
         String oldest = snapshots().getFirst();
@@ -87,7 +69,7 @@ class BackupMoveIT {
         assertThat(start("node rm --force a2").await(TIMEOUT).err()).isEmpty();
 
         assertThat(snapshots()).isEqualTo(snapshots);
-        Path moved = THIRD.get().volumePath("data").resolve("file");
+        Path moved = SHARED.engine("a3").volumePath("data").resolve("file");
         assertThat(moved).hasContent("current");
         run("volume backup data");
         run("volume restore --snapshot " + oldest + " data");

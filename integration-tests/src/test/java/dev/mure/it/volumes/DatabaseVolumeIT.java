@@ -3,7 +3,6 @@ package dev.mure.it.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
@@ -22,10 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import org.junit.jupiter.api.Order;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -41,30 +38,15 @@ class DatabaseVolumeIT {
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine FIRST = new SharedEngine();
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(3, 3));
 
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine SECOND = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedEngine THIRD = new SharedEngine();
-
-    @RegisterExtension
-    @Order(4)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), () -> new AgentRuntime.Engines(
-            Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket(), "a3", THIRD.get().socket())));
-
-    private final Map<String, DockerEngine> engines = Map.of("a1", FIRST.get(), "a2", SECOND.get(), "a3", THIRD.get());
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
     private final Postgres postgres = new Postgres();
 
     @Test
     void dataSurvivesAMoveItsHostAndItsCluster(@TempDir Path directory) throws IOException {
-        engines.values().forEach(engine -> HostImages.createPostgres(engine.api()));
+        SHARED.engines().forEach(engine -> HostImages.createPostgres(engine.api()));
         postgres.createService(mure, "db", "dbdata");
         postgres.createTables(Integer.getInteger("mure.pgbench.scale", Postgres.ONE_GIGABYTE));
         assertThat(mure.run("volume", "ls").succeeded()).contains("never");
@@ -98,7 +80,7 @@ class DatabaseVolumeIT {
         assertThat(postgres.transactions()).isGreaterThanOrEqualTo(acknowledged);
         assertConsistent();
 
-        Path outdated = engine(source).volumePath("dbdata");
+        Path outdated = SHARED.engine(source).volumePath("dbdata");
         assertThat(mure.run("volume", "ls").succeeded()).containsPattern(source + " .*outdated");
         assertThat(outdated.resolve("PG_VERSION")).exists();
         mure.run("volume", "rm", "--outdated", "dbdata").succeeded();
@@ -125,7 +107,7 @@ class DatabaseVolumeIT {
     private void restoreAfterTheHostDied(Committed backedUp) {
         String dead = holder();
         cluster.agent(dead).kill();
-        engine(dead).simulatePowerFailure();
+        SHARED.engine(dead).simulatePowerFailure();
         CommandWaits.awaiting("explain points to the backup").untilAsserted(
                 () -> assertThat(mure.run("explain").out()).contains("mure volume restore dbdata"));
         assertThat(mure.run("volume", "restore", "dbdata").err()).contains("--force");
@@ -147,9 +129,9 @@ class DatabaseVolumeIT {
 
     private void restoreInANewCluster(String destination, Committed backedUp) {
         mure.run("service", "rm", "db").succeeded();
-        CommandWaits.awaiting("the server has stopped").until(() -> engines.keySet().stream()
+        CommandWaits.awaiting("the server has stopped").until(() -> Stream.of("a1", "a2", "a3")
                 .filter(node -> cluster.agent(node).isAlive())
-                .allMatch(node -> engine(node).api().containers(EngineContainer.TASK_LABEL).isEmpty()));
+                .allMatch(node -> SHARED.engine(node).api().containers(EngineContainer.TASK_LABEL).isEmpty()));
         for (MureProcess process : cluster.processes()) {
             if (process.isAlive()) {
                 assertThat(process.log()).doesNotContain(S3Server.SECRET_KEY, S3Server.PASSWORD);
@@ -184,9 +166,5 @@ class DatabaseVolumeIT {
                 .filter(task -> task.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING
                         && !task.getLost())
                 .toList(), running -> running.size() == 1).getFirst().getNodeName();
-    }
-
-    private DockerEngine engine(String node) {
-        return Objects.requireNonNull(engines.get(node));
     }
 }

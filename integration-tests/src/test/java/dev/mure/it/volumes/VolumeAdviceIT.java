@@ -3,20 +3,17 @@ package dev.mure.it.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.HostImages;
-import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.ExplainRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -29,30 +26,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class VolumeAdviceIT {
 
     @RegisterExtension
-    @Order(1)
-    static final SharedEngine FIRST = new SharedEngine();
-
-    @RegisterExtension
-    @Order(2)
-    static final SharedEngine SECOND = new SharedEngine();
-
-    @RegisterExtension
-    @Order(3)
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2), () -> {
-        HostImages.createWebServer(FIRST.get().api());
-        HostImages.createWebServer(SECOND.get().api());
-        return new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket()));
-    });
+    static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(1, 2));
 
     private final MureCli mure = SHARED.get().cli();
 
-    private static String docker(SharedEngine engine) {
-        return "docker -H unix://" + engine.get().socket() + ' ';
+    @BeforeAll
+    static void createImages() {
+        SHARED.engines().forEach(engine -> HostImages.createWebServer(engine.api()));
     }
 
-    private void createVolume(SharedEngine engine, String volume, String content) throws IOException {
-        mure.type(docker(engine) + "volume create " + volume).succeeded();
-        Files.writeString(engine.get().volumePath(volume).resolve("file"), content);
+    private static String docker(String node) {
+        return "docker -H unix://" + SHARED.engine(node).socket() + ' ';
+    }
+
+    private void createVolume(String node, String volume, String content) throws IOException {
+        mure.type(docker(node) + "volume create " + volume).succeeded();
+        Files.writeString(SHARED.engine(node).volumePath(volume).resolve("file"), content);
     }
 
     private static String create(String service, String volume, String flags) {
@@ -75,7 +64,7 @@ class VolumeAdviceIT {
 
     @Test
     void aServiceThatStartedEmptyGetsTheRealData() throws IOException {
-        createVolume(FIRST, "dbdata", "real");
+        createVolume("a1", "dbdata", "real");
         assertThat(mure.type("mure " + create("db", "dbdata", "--constraint node.hostname==a2")).err())
                 .contains("volume dbdata has data on a1, but the constraints of db exclude that node");
 
@@ -92,15 +81,15 @@ class VolumeAdviceIT {
 
     @Test
     void dockersClientIsRefusedBesideAWriterButNotBesideAReader() throws IOException {
-        createVolume(FIRST, "pages", "stale");
-        Files.setLastModifiedTime(FIRST.get().volumePath("pages").resolve("file"), FileTime.fromMillis(1_000));
-        createVolume(SECOND, "pages", "real");
-        String run = docker(SECOND) + "run -d --network none --name ";
+        createVolume("a1", "pages", "stale");
+        Files.setLastModifiedTime(SHARED.engine("a1").volumePath("pages").resolve("file"), FileTime.fromMillis(1_000));
+        createVolume("a2", "pages", "real");
+        String run = docker("a2") + "run -d --network none --name ";
         mure.type(run + "reader -v pages:/data:ro httpd:2 && " + run + "writer -v pages:/data httpd:2").succeeded();
         String create = "docker -H \"$MURE_HOST\" " + create("wiki", "pages", "-d");
 
         assertThat(mure.type(create).err()).contains("run 'docker stop writer' on a2 first");
-        mure.type(docker(SECOND) + "kill writer").succeeded();
+        mure.type(docker("a2") + "kill writer").succeeded();
         assertThat(mure.type(create).err()).contains("volume pages exists on a2", "it also exists on a1");
 
         awaitContent("wiki", "real");
@@ -110,7 +99,7 @@ class VolumeAdviceIT {
     @Test
     void aSplitVolumeIsUnitedBesideOtherData() throws IOException {
         mure.type("mure " + create("app", "files", "--constraint node.hostname==a1")).succeeded();
-        Files.writeString(FIRST.get().volumePath("files").resolve("file"), "real");
+        Files.writeString(SHARED.engine("a1").volumePath("files").resolve("file"), "real");
         mure.type("mure "
                 + create("cron", "files", "-d --constraint node.hostname==a2 --mount source=spool,target=/spool"
                         + " --stop-signal WINCH --stop-grace-period 5s")

@@ -77,6 +77,7 @@ import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
 import dev.mure.v1.TrackedProblem;
+import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeData;
 import dev.mure.v1.VolumeMove;
@@ -538,6 +539,13 @@ class ManagerStoredFormatsTest {
     void readsTheTimeOfAStop() throws Exception {
         try (InputStream in = resource("stop-time.desired")) {
             assertThat(DesiredState.parseFrom(in).getClockMillis()).isEqualTo(90_000);
+        }
+    }
+
+    @Test
+    void readsTheFrontsOfAWatch() throws Exception {
+        try (InputStream in = resource("fronts.watch")) {
+            assertThat(TrafficWatch.parseFrom(in).getFrontsList()).containsExactly("shop_nginx");
         }
     }
 

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.judging.Dependencies;
 import dev.mure.manager.planning.judging.FailingRevisions;
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.RolloutControl;
@@ -17,6 +18,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Urgency;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds and describes the services whose domains respond with errors. */
@@ -37,19 +39,48 @@ final class FailingDomains {
         Optional<Revision> recorded =
                 state.currentRevision(service).filter(_ -> ServingRecords.currentFailure(state, service).isPresent());
         return Stream.concat(FailingRevisions.of(state, service).reversed().stream(), recorded.stream())
-                .filter(revision -> revision.getNumber() != judged)
+                .filter(revision -> revision.getNumber() != judged
+                        || !suspects(state, service, revision, nowMillis).isEmpty())
                 .findFirst()
-                .map(revision -> cause(state, service, revision, nowMillis));
+                .map(revision -> cause(state, service, revision, nowMillis)
+                        .setSince(Optional.of(revision.getFailing().getSince()).filter(_ -> revision.hasFailing())));
+    }
+
+    /** Returns no update if the service's own release or content, or an outage, is the likelier cause. */
+    private static List<SuspectUpdate> suspects(ClusterState state, Service service, Revision revision,
+            long nowMillis) {
+        List<SuspectUpdate> updates = SuspectUpdate.find(state, service, revision, nowMillis);
+        RepairAdvice repair = new RepairAdvice(state, service);
+        if (updates.isEmpty() || mayBeHotfix(state, service) || repair.updateContent().isPresent()
+                || (!revision.getServedWell() && repair.returnToProvenRelease().isPresent()
+                        && !Fronts.hasJudgedSince(state, service, nowMillis - RECENT_MILLIS))) {
+            return List.of();
+        }
+        for (Service dependency : Dependencies.of(state, service)) {
+            // The gap of a stop-first update is part of that update, once it is over.
+            boolean updated = updates.stream().anyMatch(update -> update.service().equals(dependency));
+            if (Dependencies.wasDownSince(state, dependency, updated ? nowMillis : nowMillis - RECENT_MILLIS)) {
+                return List.of();
+            }
+        }
+        return updates;
     }
 
     private static Cause cause(ClusterState state, Service service, Revision revision, long nowMillis) {
+        List<SuspectUpdate> updates = suspects(state, service, revision, nowMillis);
+        if (!updates.isEmpty()) {
+            return new Cause(ProblemKind.DOMAIN_FAILING, Urgency.URGENCY_BROKEN,
+                    summary(service, revision).replace("revision " + revision.getNumber(), "it")
+                            + "; the errors began after the update of "
+                            + updates.stream().map(SuspectUpdate::describe).collect(Collectors.joining(", and of ")),
+                    () -> SuspectUpdate.advise(updates));
+        }
         Optional<String> dependency = Dependencies.downSince(state, service, nowMillis - RECENT_MILLIS);
         String summary = summary(service, revision)
                 + dependency.map(name -> "; " + name + ", on which it depends, had no healthy task").orElse("");
         return new Cause(ProblemKind.DOMAIN_FAILING, Urgency.URGENCY_BROKEN, summary,
                 () -> dependency.map(name -> new Advice("find out what is wrong with " + name, "mure explain " + name))
-                        .orElseGet(() -> advice(state, service, revision)))
-                .setSince(Optional.of(revision.getFailing().getSince()).filter(_ -> revision.hasFailing()));
+                        .orElseGet(() -> advice(state, service, revision)));
     }
 
     /** Names no single domain of several, because the nodes count their requests together. */

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -64,8 +65,9 @@ final class BaselineJudge {
         long next = sampledMillis < finalSample ? Math.min(regular, finalSample) : regular;
         // Neither a request that was merely in flight, nor the restart of another service, may cost a whole interval.
         return rollout.getWatch().getUnanswered() || isDisturbed(state, rollout)
-                ? Math.min(next, sampledMillis + SHORT_INTERVAL_MILLIS)
-                : next;
+                || backend(state, rollout, sampledMillis).filter(BackendInterval::isAmbiguous).isPresent()
+                        ? Math.min(next, sampledMillis + SHORT_INTERVAL_MILLIS)
+                        : next;
     }
 
     /**
@@ -79,33 +81,43 @@ final class BaselineJudge {
         List<Ruling> rulings = new ArrayList<>();
         for (Rollout rollout : watchedRollouts(state)) {
             RolloutKey key = RolloutKey.of(rollout);
-            IntervalCounter counter = counters.containsKey(key)
-                    ? counters.get(key)
-                    : new IntervalCounter(rollout.getServiceId(), rollout.getToRevision());
+            List<String> fronts = Fronts.ids(state, rollout);
+            IntervalCounter counter = counters.getOrDefault(key, fronts.isEmpty()
+                    ? new IntervalCounter(rollout.getServiceId(), rollout.getToRevision())
+                    : new IntervalCounter(fronts));
             continued.put(key, counter);
             Optional<IntervalCounter.Interval> interval = counter.next(responses);
             Service service = state.service(rollout.getServiceId()).orElseThrow();
-            Optional<Outage> outage = interval.flatMap(_ -> Dependencies.downSince(state, service, sampledMillis))
+            Optional<String> down = backend(state, rollout, sampledMillis).map(BackendInterval::outage)
+                    .orElseGet(() -> Dependencies.downSince(state, service, sampledMillis));
+            Optional<Outage> outage = interval.flatMap(_ -> down)
                     .map(dependency -> new Outage(dependency, nowMillis - sampledMillis));
             LongFunction<RecentRequests> ofRevision = revision -> recent
                     .getOrDefault(new RecentRequests.Key(service.getId(), revision), RecentRequests.NONE);
             long old = rollout.getFromRevision();
+            RecentRequests before = fronts.isEmpty() ? ofRevision.apply(old) : RecentRequests.sum(recent, fronts);
             Optional<RequestCounts> baseline = rollout.getWatch().getHasBaseline() || responses.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(baseline(state, service, old, ofRevision.apply(old), nowMillis));
+                    : Optional.of(baseline(state, service, old, before, nowMillis));
             rulings.add(new Sample(key, baseline,
                     outage.isPresent() || isDisturbed(state, rollout) ? Optional.empty() : interval, outage,
-                    ofRevision.apply(rollout.getToRevision()), counter.pending().ofNew(), nowMillis));
+                    ofRevision.apply(rollout.getToRevision()), counter.pending().ofNew(), sampledMillis, nowMillis));
         }
         counters = continued;
         sampledMillis = nowMillis;
         return rulings;
     }
 
-    /** A service may fail while one that it uses is restarted. */
+    private static Optional<BackendInterval> backend(ClusterState state, Rollout rollout, long sinceMillis) {
+        return state.service(rollout.getServiceId()).filter(_ -> rollout.getWatch().getFrontsCount() > 0)
+                .map(service -> new BackendInterval(state, service, rollout, sinceMillis));
+    }
+
+    /** A service may fail while one that it uses is restarted, or is on trial itself. */
     private boolean isDisturbed(ClusterState state, Rollout rollout) {
         Service service = state.service(rollout.getServiceId()).orElseThrow();
-        return Deployments.restartsAnotherService(state, service, sampledMillis);
+        return Deployments.restartsAnotherService(state, service, sampledMillis)
+                || Fronts.hasJudgedSince(state, service, sampledMillis);
     }
 
     /** A baseline that a dependency's outage has filled with errors would let any release pass. */
@@ -129,7 +141,8 @@ final class BaselineJudge {
      * @param waiting the number of requests that are waiting for a response of the new revision
      */
     private record Sample(RolloutKey key, Optional<RequestCounts> baseline, Optional<IntervalCounter.Interval> interval,
-            Optional<Outage> outage, RecentRequests recent, long waiting, long nowMillis) implements Ruling {
+            Optional<Outage> outage, RecentRequests recent, long waiting, long sinceMillis,
+            long nowMillis) implements Ruling {
         @Override
         public List<Mutation> mutations(ClusterState pending) {
             Optional<Service> service = pending.service(key.serviceId());
@@ -138,17 +151,26 @@ final class BaselineJudge {
                     || !RolloutKey.of(current.get()).equals(key)) {
                 return List.of();
             }
+            Optional<BackendInterval> backend = backend(pending, current.get(), sinceMillis);
+            if (backend.isPresent() && !Fronts.canStillJudge(pending, service.get(), current.get())) {
+                return List
+                        .of(Mutation.newBuilder().setPutRollout(TrafficWatches.end(current.get().toBuilder())).build());
+            }
+            // Only this state is newer than the counts, and so knows every task that has contributed to them.
+            Optional<IntervalCounter.Interval> counted =
+                    backend.isPresent() ? interval.flatMap(backend.get()::attribute) : interval;
             TrafficWatch watch = current.get().getWatch();
             if (baseline.isPresent() && !watch.getHasBaseline()) {
                 watch = watch.toBuilder().setHasBaseline(true).setOldRequests(baseline.get().getRequests())
                         .setOldErrors(baseline.get().getErrors()).build();
             }
-            if (interval.isPresent()) {
-                watch = BaselineRule.withOutage(watch, interval.get());
+            if (counted.isPresent()) {
+                watch = BaselineRule.withOutage(watch, counted.get());
             }
             // A share stage has the better evidence.
-            if (interval.isPresent() && Verdicts.currentStage(current.get()) == 0) {
-                watch = BaselineRule.after(watch, interval.get(), waiting, nowMillis);
+            if (counted.isPresent() && Verdicts.currentStage(current.get()) == 0) {
+                watch = BaselineRule.after(watch, counted.get(),
+                        backend.filter(BackendInterval::precedesNewTasks).isPresent() ? 0 : waiting, nowMillis);
             }
             if (outage.isPresent()) {
                 watch = watch.toBuilder().setDownDependency(outage.get().dependency())
@@ -158,6 +180,9 @@ final class BaselineJudge {
             Revision recorded = ServingRecords.updated(pending, service.get(), revision, recent, nowMillis);
             watch = watch.toBuilder().setFailsNearlyAll(failsNearlyAll(pending, service.get(), recorded)).build();
             Rollout judged = TrafficWatches.judged(current.get(), watch, nowMillis);
+            if (backend.isPresent() && Verdicts.isFailing(judged.getVerdict())) {
+                judged = Fronts.withOtherSuspects(pending, service.get(), judged);
+            }
             List<Mutation> mutations = new ArrayList<>();
             if (!judged.equals(current.get())) {
                 mutations.add(Mutation.newBuilder().setPutRollout(judged).build());

@@ -84,6 +84,11 @@ final class BaselineRule {
                 && share(watch.getErrors(), watch.getRequests()) < Math.min(bar(watch) / 2, MIN_BAR);
     }
 
+    /** True if the baseline itself has too many errors. */
+    static boolean failedBefore(TrafficWatch watch) {
+        return share(watch.getOldErrors(), watch.getOldRequests()) > MIN_BAR;
+    }
+
     private static boolean isAboveBar(TrafficWatch watch) {
         return share(watch.getErrors(), watch.getRequests()) > bar(watch);
     }

@@ -37,27 +37,37 @@ public final class Dependencies {
 
     /** Returns the name of a dependency that has had no healthy task at some moment since a state time. */
     public static Optional<String> downSince(ClusterState state, Service service, long sinceMillis) {
-        Optional<NamedObject> stack =
-                StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name));
-        if (stack.isEmpty()) {
-            return Optional.empty();
-        }
-        Map<String, List<String>> dependencies = StackStates.dependencies(stack.get().getStack());
+        // The most distant one is the likeliest cause of the others.
+        return of(state, service).reversed().stream().filter(other -> wasDownSince(state, other, sinceMillis))
+                .findFirst().map(Service::getName);
+    }
+
+    /** Returns the service's dependencies, the nearest first. */
+    public static List<Service> of(ClusterState state, Service service) {
+        Map<String, List<String>> dependencies = inStackOf(state, service);
         Deque<String> remaining = new ArrayDeque<>(dependencies.getOrDefault(service.getName(), List.of()));
         Set<String> visited = new HashSet<>();
-        Optional<String> down = Optional.empty();
+        List<Service> found = new ArrayList<>();
         while (!remaining.isEmpty()) {
             String name = remaining.remove();
             if (visited.add(name)) {
                 remaining.addAll(dependencies.getOrDefault(name, List.of()));
-                if (state.serviceByName(name)
-                        .filter(other -> healthySinceMillis(state, other) > sinceMillis && isMeantToRun(state, other))
-                        .isPresent()) {
-                    down = Optional.of(name); // The most distant one is the likeliest cause of the others.
-                }
+                state.serviceByName(name).ifPresent(found::add);
             }
         }
-        return down;
+        return found;
+    }
+
+    /** Returns the direct dependencies of each service in the service's stack, by name. */
+    static Map<String, List<String>> inStackOf(ClusterState state, Service service) {
+        return StackStates.dependencies(StackLabel.stackOf(service.getLabelsList())
+                .flatMap(name -> state.objectNamed(KindCase.STACK, name)).orElseGet(NamedObject::getDefaultInstance)
+                .getStack());
+    }
+
+    /** True if the service has had no healthy task at some moment since a state time. */
+    public static boolean wasDownSince(ClusterState state, Service service, long sinceMillis) {
+        return healthySinceMillis(state, service) > sinceMillis && isMeantToRun(state, service);
     }
 
     /** False for a job, for a service whose tasks have done their work, and for one that never had a replica. */

@@ -28,6 +28,16 @@ public final class Deployments {
                 .findFirst();
     }
 
+    /** True if the deployment that gave the service its revision gives the other service a new one too, now or later. */
+    public static boolean alsoUpdates(ClusterState state, Service service, Service other) {
+        StackRollout deployment = stackThatDeployed(state, service)
+                .flatMap(stack -> StackStates.rollbackTarget(stack.getStack()))
+                .orElse(StackRollout.getDefaultInstance());
+        return hasDeployed(deployment, other) || deployment.getStepsList().stream()
+                .anyMatch(step -> step.getServiceName().equals(other.getName())
+                        && step.getProgress() == StackStep.Progress.WAITING && !step.getNext().getKeepsTasks());
+    }
+
     /** True if a stack of the service has changed any service since a state time, by a deployment or a rollback. */
     public static boolean hasMovedOn(ClusterState state, Service service, long sinceMillis) {
         for (NamedObject object : state.objects(KindCase.STACK)) {

@@ -7,21 +7,28 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 
-/** Turns the nodes' totals for one service into the requests between two queries. Not thread-safe. */
+/** Turns the nodes' totals for some services into the requests between two queries. Not thread-safe. */
 final class IntervalCounter {
 
     /** The requests to the new revision and to all others during one interval. */
     record Interval(RequestCounts ofNew, RequestCounts ofOld) {}
 
-    private final String serviceId;
-    private final long newRevision;
-    /** The service's counters in the previous responses, by node id. */
+    private final List<String> serviceIds;
+    private final LongPredicate isNew;
+    /** The services' counters in the previous responses, by node id. */
     private Map<String, List<RevisionRequests>> previous = Map.of();
 
     IntervalCounter(String serviceId, long newRevision) {
-        this.serviceId = serviceId;
-        this.newRevision = newRevision;
+        this.serviceIds = List.of(serviceId);
+        this.isNew = revision -> revision == newRevision;
+    }
+
+    /** Counts all requests to the services as the new revision's. */
+    IntervalCounter(List<String> serviceIds) {
+        this.serviceIds = serviceIds;
+        this.isNew = _ -> true;
     }
 
     /**
@@ -31,7 +38,7 @@ final class IntervalCounter {
     Optional<Interval> next(Map<String, RequestsCounted> responses) {
         Map<String, List<RevisionRequests>> current = new HashMap<>();
         responses.forEach((nodeId, response) -> current.put(nodeId,
-                response.getRevisionsList().stream().filter(counts -> counts.getServiceId().equals(serviceId))
+                response.getRevisionsList().stream().filter(counts -> serviceIds.contains(counts.getServiceId()))
                         .toList()));
         RequestCounts ofNew = RequestCounts.getDefaultInstance();
         RequestCounts ofOld = RequestCounts.getDefaultInstance();
@@ -43,7 +50,7 @@ final class IntervalCounter {
             }
             measured = true;
             for (RevisionRequests counter : node.getValue()) {
-                if (counter.getRevision() == newRevision) {
+                if (isNew.test(counter.getRevision())) {
                     ofNew = RequestArithmetic.sum(ofNew, increase(before, counter));
                 } else {
                     ofOld = RequestArithmetic.sum(ofOld, increase(before, counter));
@@ -59,7 +66,7 @@ final class IntervalCounter {
         Tally pending = Tally.ZERO;
         for (List<RevisionRequests> counters : previous.values()) {
             for (RevisionRequests counter : counters) {
-                long ofNew = counter.getRevision() == newRevision ? counter.getPending() : 0;
+                long ofNew = isNew.test(counter.getRevision()) ? counter.getPending() : 0;
                 pending = pending.plus(new Tally(ofNew, counter.getPending()));
             }
         }
@@ -69,7 +76,8 @@ final class IntervalCounter {
     /** A counter that the node did not have before has started at 0 during the interval. */
     private static RequestCounts increase(List<RevisionRequests> before, RevisionRequests counter) {
         return before.stream()
-                .filter(earlier -> earlier.getRevision() == counter.getRevision()
+                .filter(earlier -> earlier.getServiceId().equals(counter.getServiceId())
+                        && earlier.getRevision() == counter.getRevision()
                         && earlier.getCounterId() == counter.getCounterId())
                 .findFirst()
                 .map(earlier -> RequestArithmetic.increase(earlier.getJudged(), counter.getJudged()))

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.RequestsCounted;
-import dev.mure.v1.Rollout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,11 +32,13 @@ public final class Judges {
         this.intervalMillis = intervalMillis;
     }
 
-    /** Returns the ids of the services whose rollouts are being judged. */
+    /** Returns the ids of the services whose requests the judges need. */
     public static List<String> serviceIds(ClusterState state) {
         return Stream
                 .concat(RolloutJudge.watchedRollouts(state).stream(), BaselineJudge.watchedRollouts(state).stream())
-                .map(Rollout::getServiceId).distinct().toList();
+                .flatMap(rollout -> Stream.concat(Stream.of(rollout.getServiceId()),
+                        Fronts.ids(state, rollout).stream()))
+                .distinct().toList();
     }
 
     /** True if a judge needs the nodes' counts now. */

@@ -5,6 +5,7 @@ import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.RevisionRequests;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The recent requests to one revision, summed over the nodes. */
@@ -29,6 +30,12 @@ record RecentRequests(RequestCounts lastMinute, RequestCounts lastTenMinutes) {
             }
         }
         return sums;
+    }
+
+    /** Returns the counts of all revisions of the services together. */
+    static RecentRequests sum(Map<Key, RecentRequests> recent, List<String> serviceIds) {
+        return recent.entrySet().stream().filter(entry -> serviceIds.contains(entry.getKey().serviceId()))
+                .map(Map.Entry::getValue).reduce(NONE, RecentRequests::plus);
     }
 
     private RecentRequests plus(RecentRequests other) {

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.RequestCounts;
@@ -86,10 +87,12 @@ public final class ServingRecords {
             return Optional.empty(); // Its last errors are all that remains in the window.
         }
         if (failedNearlyAll(recent.lastTenMinutes())
+                && !Fronts.hasJudgedSince(state, service, nowMillis - TEN_MINUTES_MILLIS)
                 && !hadOutage(state, service, revision, nowMillis - TEN_MINUTES_MILLIS)) {
             return Optional.of(recent.lastTenMinutes());
         }
         return Optional.of(recent.lastMinute()).filter(counts -> !revision.getServedWell() && failedNearlyAll(counts)
+                && !Fronts.hasJudgedSince(state, service, nowMillis - MINUTE_MILLIS)
                 && !hadOutage(state, service, revision, nowMillis - MINUTE_MILLIS));
     }
 

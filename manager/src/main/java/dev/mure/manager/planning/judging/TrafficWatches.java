@@ -1,6 +1,8 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.RolloutState;
@@ -9,6 +11,7 @@ import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.TrafficVerdict.Outcome;
 import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.UpdateConfig.FailureAction;
+import java.util.List;
 import java.util.OptionalLong;
 
 /**
@@ -27,10 +30,19 @@ public final class TrafficWatches {
 
     private TrafficWatches() {}
 
+    /** Gives an update its watch, if the service's own domains or those in front of it judge the update. */
+    public static void begin(ClusterState state, Service service, Rollout.Builder rollout) {
+        List<String> fronts = Fronts.select(state, service, rollout);
+        if (RolloutStates.isJudged(service, rollout) || !fronts.isEmpty()) {
+            rollout.setWatch(TrafficWatch.newBuilder().addAllFronts(fronts));
+        }
+    }
+
     /** True if the rollout has a watch that still needs a verdict. */
     public static boolean isOpen(Service service, RolloutOrBuilder rollout) {
         return rollout.hasWatch() && rollout.getToRevision() == service.getRevision()
-                && FailingRevisions.servesRequests(service) && !rollout.getPolicy().getNoJudge()
+                && (FailingRevisions.servesRequests(service) || Fronts.judge(service, rollout))
+                && !rollout.getPolicy().getNoJudge()
                 && !Verdicts.isFailing(rollout.getVerdict())
                 && (rollout.getVerdict().getOutcome() != Outcome.PASSED || Verdicts.currentStage(rollout) > 0);
     }
@@ -134,9 +146,10 @@ public final class TrafficWatches {
     private static String describeCounts(RolloutOrBuilder rollout) {
         TrafficWatch watch = rollout.getWatch();
         long requests = Math.max(watch.getErrors(), watch.getRequests());
+        String fronts = watch.getFrontsCount() == 0 ? "" : " through " + String.join(" and ", watch.getFrontsList());
         if (requests == 0) {
             return "revision " + rollout.getToRevision()
-                    + (watch.getUnanswered() ? " has not responded to any request" : " got no requests");
+                    + (watch.getUnanswered() ? " has not responded to any request" : " got no requests") + fronts;
         }
         long oldRequests = Math.max(watch.getOldErrors(), watch.getOldRequests());
         String baseline =
@@ -144,7 +157,7 @@ public final class TrafficWatches {
                         ? ""
                         : ", against " + watch.getOldErrors() + " of " + oldRequests + " before the update";
         return "revision " + rollout.getToRevision() + " failed " + watch.getErrors() + " of " + requests
-                + (requests == 1 ? " request" : " requests") + baseline;
+                + (requests == 1 ? " request" : " requests") + fronts + baseline;
     }
 
     private static TrafficVerdict interimVerdict(RolloutOrBuilder rollout) {

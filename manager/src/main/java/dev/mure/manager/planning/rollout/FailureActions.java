@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
@@ -34,8 +35,9 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
      */
     Optional<Rollout> onVerdict() {
         TrafficVerdict verdict = progress.rollout().getVerdict();
-        if (!Verdicts.isFailing(verdict) || !RolloutStates.isJudged(service, progress.rollout())
-                || !actsOnFailures()) {
+        boolean judged =
+                RolloutStates.isJudged(service, progress.rollout()) || Fronts.judge(service, progress.rollout());
+        if (!Verdicts.isFailing(verdict) || !judged || !actsOnFailures()) {
             return Optional.empty();
         }
         progress.rollout().setFailure(Verdicts.toFailure(verdict));

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
@@ -11,7 +12,6 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
-import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -70,9 +70,8 @@ final class RolloutStart {
                 .setPromoted(policy.config().getSharesCount() > 0 && isProven(state, service, transitions, replaced))
                 .addAllSlots(remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList());
         // A node that catches up must not put a revision on trial again that has long been stable.
-        if (RolloutStates.isJudged(service, rollout)
-                && state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
-            rollout.setWatch(TrafficWatch.getDefaultInstance());
+        if (state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
+            TrafficWatches.begin(state, service, rollout);
         }
         return Optional.of(rollout.build());
     }

@@ -34,6 +34,14 @@ public final class DataUpgrades {
                 && hasStarted(state, current)).isPresent();
     }
 
+    /** True if the service has other people's software on its data, and the earlier revision has another image. */
+    public static boolean isDowngrade(ClusterState state, Service service, Revision earlier) {
+        return state.currentRevision(service)
+                .filter(current -> current.getTask().getContainer().getPushedImage().isEmpty()
+                        && changesImageOnData(state, service, earlier, current))
+                .isPresent();
+    }
+
     /** Returns the revision that the service has left, if the earlier image has then failed on the data. */
     public static Optional<Revision> leftByFailedRollback(ClusterState state, Service service) {
         return leftByOwnRollback(state, service).or(() -> leftByRollbackOfStack(state, service));

@@ -1,5 +1,6 @@
 package dev.mure.it.bench;
 
+import static dev.mure.it.bench.FleetWorkload.UPDATED_TASKS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,40 +20,34 @@ import dev.mure.lab.Distribution;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
-import dev.mure.v1.IngressPort;
+import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
-import dev.mure.v1.Share;
+import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 
 /**
  * Measures three real managers with a fleet of simulated nodes: while idle, with the web UI open, during a rolling
- * update, and when the leader or nodes die. One of the 200 services has 1,000 tasks; the others share the rest.
+ * update, and when the leader or nodes die.
  */
 final class FleetBenchmark implements Benchmark {
 
-    private static final int SERVICES = 200;
-    private static final int UPDATED_TASKS = 1_000;
-    private static final int PARALLELISM = 20;
-    private static final int CREATING_CLIENTS = 4;
     private static final int LEADER_SESSIONS_PERCENT = 80;
     /**
      * Number of nodes to kill one at a time. Several samples are needed because the recovery time depends on when the
      * last heartbeat was sent.
      */
     private static final int SINGLE_NODE_KILLS = 3;
-    private static final String UPDATED_SERVICE = "updated";
+    private static final String UPDATED_SERVICE = FleetWorkload.serviceName(0);
     private static final String MANAGER_HOST_IMAGE = "redis:3.0.6";
     private static final Duration IDLE_PERIOD = Duration.ofSeconds(10);
     /** Time for the tasks of a node that was marked down to start elsewhere. */
@@ -68,7 +63,8 @@ final class FleetBenchmark implements Benchmark {
 
     @Override
     public List<String> flags() {
-        return List.of("--published", "--no-page", "--busy", "--previous");
+        return List.of("--stacks", "--one-network", "--beside-plain", "--published", "--no-page", "--busy",
+                "--previous");
     }
 
     @Override
@@ -84,18 +80,36 @@ final class FleetBenchmark implements Benchmark {
         json.addProperty("measured", "three managers with simulated nodes");
         json.addProperty("agents", agents);
         json.addProperty("tasks", tasks);
-        measure(Distribution.ofThisBuild(), scenario, options, json);
+        FleetWorkload workload = workload(options);
+        measure(Distribution.ofThisBuild(), workload, scenario, options, json);
+        if (options.has("--beside-plain")) {
+            BenchMain.progress("The same without networks");
+            JsonObject plain = new JsonObject();
+            measure(Distribution.ofThisBuild(), FleetWorkload.PLAIN, scenario, options, plain);
+            json.add("plain", plain);
+        }
         if (options.has("--previous")) {
             BenchMain.progress("The same with the managers of the previous release");
             JsonObject previous = new JsonObject();
-            measure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), scenario, options, previous);
+            measure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), workload, scenario, options,
+                    previous);
             json.add("previous", previous);
         }
         return json;
     }
 
-    private static void measure(Distribution managers, Scenario scenario, CommandLineOptions options, JsonObject json)
-            throws IOException, InterruptedException {
+    private static FleetWorkload workload(CommandLineOptions options) {
+        if (!options.has("--one-network")) {
+            return options.has("--stacks") ? FleetWorkload.STACKS : FleetWorkload.PLAIN;
+        }
+        if (options.has("--stacks")) {
+            throw new IllegalArgumentException("--stacks and --one-network exclude each other");
+        }
+        return FleetWorkload.ONE_NETWORK;
+    }
+
+    private static void measure(Distribution managers, FleetWorkload workload, Scenario scenario,
+            CommandLineOptions options, JsonObject json) throws IOException, InterruptedException {
         // Linux divides CPU time evenly among sessions. Without a session per process, a manager's single GC thread
         // would queue behind the threads of all processes.
         ClusterShape shape = ClusterShape.of(3, 0).with(Set.of(ClusterShape.Equipment.SESSION));
@@ -104,13 +118,14 @@ final class FleetBenchmark implements Benchmark {
                 Fleet fleet = new Fleet(cluster)) {
             Run run = new Run(cluster, fleet, scenario.tasks(), json);
             fleet.growTo(scenario.agents());
-            run.deploy(options.has("--published"));
+            BenchMain.progress("All nodes have joined");
             long term = cluster.reader().cluster().getTerm();
+            run.deploy(workload, options.has("--published"));
             if (scenario.includes("idle")) {
                 run.measureIdle();
                 run.measureServiceList();
                 if (Browser.isInstalled() && !options.has("--no-page")) {
-                    new UiMeasurements(cluster, "service-0").measure(json);
+                    new UiMeasurements(cluster, FleetWorkload.serviceName(1)).measure(json);
                 }
             }
             if (scenario.includes("update")) {
@@ -145,25 +160,33 @@ final class FleetBenchmark implements Benchmark {
 
     private record Run(ClusterHarness cluster, Fleet fleet, int tasks, JsonObject json) {
 
-        void deploy(boolean published) {
-            ServiceSpec.Builder updated = Specs.service(UPDATED_SERVICE, "web:1", UPDATED_TASKS).toBuilder();
-            updated.getUpdateBuilder().setParallelism(Share.newBuilder().setCount(PARALLELISM));
-            if (published) {
-                updated.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80));
-            }
-            reportTime("all_started_s", () -> {
-                cluster.control().create(updated.build());
-                // Sequential requests would measure their own latency rather than the tasks.
-                try (ExecutorService clients = Executors.newFixedThreadPool(CREATING_CLIENTS)) {
-                    List<CompletableFuture<Void>> created = new ArrayList<>();
-                    for (int i = 0; i < SERVICES - 1; i++) {
-                        ServiceSpec spec =
-                                Specs.service("service-" + i, "other:1", (tasks - UPDATED_TASKS + i) / (SERVICES - 1));
-                        created.add(CompletableFuture.runAsync(() -> cluster.control().create(spec), clients));
-                    }
-                    created.forEach(CompletableFuture::join);
-                }
-            }, () -> fleet.runningTasks() == tasks);
+        void deploy(FleetWorkload workload, boolean published) {
+            measureChange("all_started", tasks, () -> workload.deploy(cluster.control(), tasks, published),
+                    () -> fleet.runningTasks() >= tasks);
+            report("nodes_with_tasks", fleet.nodesWithTasks());
+            // An update would otherwise become a part of its stack's first deployment.
+            await("the stacks").atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).until(() -> cluster.control()
+                    .control().listStacks(ListStacksRequest.getDefaultInstance()).getStacksList().stream()
+                    .allMatch(stack -> stack.getState() == RolloutState.ROLLOUT_STATE_COMPLETED));
+        }
+
+        /** The CPU times include the reports that the managers process after the last task has started. */
+        private void measureChange(String name, int newTasks, Runnable change, Callable<Boolean> done) {
+            CpuTime leader = new CpuTime(cluster.leader().process().pid());
+            List<CpuTime> managers =
+                    cluster.managers().stream().map(manager -> new CpuTime(manager.process().pid())).toList();
+            CpuTime nodes = new CpuTime(ProcessHandle.current().pid());
+            long startedBefore = fleet.startedTasks();
+            long messagesBefore = fleet.routeMessages();
+            reportTime(name + "_s", change, done);
+            await(name).atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofSeconds(1)).until(
+                    () -> cluster.control().services().stream().mapToLong(ServiceView::getRunningTasks).sum() == tasks);
+            reportRounded(name + "_leader_processor_s", leader.used().toMillis() / 1e3);
+            reportRounded(name + "_managers_processor_s",
+                    managers.stream().mapToLong(cpu -> cpu.used().toMillis()).sum() / 1e3);
+            reportRounded(name + "_nodes_processor_s", nodes.used().toMillis() / 1e3);
+            report(name + "_other_tasks_replaced", fleet.startedTasks() - startedBefore - newTasks);
+            report(name + "_route_messages_per_node", (fleet.routeMessages() - messagesBefore) / fleet.size());
         }
 
         void measureIdle() throws IOException, InterruptedException {
@@ -187,10 +210,8 @@ final class FleetBenchmark implements Benchmark {
 
         /** The first update also pays for compiling the code of updates, in all three managers. */
         void measureUpdate(String name, String image) {
-            CpuTime cpu = new CpuTime(cluster.leader().process().pid());
-            reportTime(name + "_s", () -> cluster.control().updateImage(UPDATED_SERVICE, image),
+            measureChange(name, UPDATED_TASKS, () -> cluster.control().updateImage(UPDATED_SERVICE, image),
                     () -> fleet.runningTasks(image) == UPDATED_TASKS);
-            reportRounded(name + "_leader_processor_s", cpu.used().toMillis() / 1e3);
         }
 
         void killNodes(String name, int count) {

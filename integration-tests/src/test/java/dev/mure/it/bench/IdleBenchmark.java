@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.Specs;
 import dev.mure.it.bench.nomad.NomadCluster;
 import dev.mure.it.cluster.CpuTime;
 import dev.mure.it.cluster.ProcessMemory;
@@ -14,6 +15,7 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.SystemCommand;
+import dev.mure.v1.ServiceView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  * Measures the memory and CPU usage of idle managers and an idle agent, with one task and with many. For comparison it
  * concurrently measures two engines with the same number of containers: a standalone engine and the only manager of a
  * Docker Swarm. If Nomad is installed, it also measures three servers and a client with as many plain processes.
+ * Last, it measures Mure alone with stacks.
  */
 final class IdleBenchmark implements Benchmark {
 
@@ -35,7 +38,7 @@ final class IdleBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--tasks", "--seconds", "--election-ms");
+        return List.of("--tasks", "--stacks", "--seconds", "--election-ms");
     }
 
     @Override
@@ -68,11 +71,7 @@ final class IdleBenchmark implements Benchmark {
                         .until(() -> docker(swarm, "ps --quiet").lines().count() == tasks);
                 cluster.cli().run("service", "scale", "redis=" + tasks).succeeded();
 
-                Map<String, Long> processes = new LinkedHashMap<>();
-                processes.put("leader", cluster.leader().process().pid());
-                processes.put("follower", cluster.follower().process().pid());
-                processes.put("agent", cluster.agent(AGENT).pid());
-                processes.put("dockerd_under_mure", hosts.engine(AGENT).pid());
+                Map<String, Long> processes = mureProcesses(cluster, hosts);
                 processes.put("dockerd_alone", hosts.engine(STANDALONE).pid());
                 processes.put("dockerd_with_swarm", swarm.pid());
                 if (nomad != null) {
@@ -84,8 +83,31 @@ final class IdleBenchmark implements Benchmark {
                 json.add("tasks_" + tasks, measure(processes, period));
                 BenchMain.progress(tasks + " tasks: " + json.get("tasks_" + tasks));
             }
+            cluster.cli().run("service", "rm", "redis").succeeded();
+            int stacks = options.number("--stacks", 8);
+            deployStacks(cluster, stacks);
+            json.add("stacks_" + stacks, measure(mureProcesses(cluster, hosts), period));
         }
         return json;
+    }
+
+    private static Map<String, Long> mureProcesses(ClusterHarness cluster, EngineHosts hosts) {
+        Map<String, Long> processes = new LinkedHashMap<>();
+        processes.put("leader", cluster.leader().process().pid());
+        processes.put("follower", cluster.follower().process().pid());
+        processes.put("agent", cluster.agent(AGENT).pid());
+        processes.put("dockerd_under_mure", hosts.engine(AGENT).pid());
+        return processes;
+    }
+
+    private static void deployStacks(ClusterHarness cluster, int count) {
+        for (int i = 0; i < count; i++) {
+            String name = "app-" + i;
+            FleetWorkload.deployStack(cluster.control(), name,
+                    List.of(Specs.service(name + "_web", IMAGE, 1), Specs.service(name + "_cache", IMAGE, 1)));
+        }
+        await("the stacks' tasks").atMost(Duration.ofMinutes(3)).pollInterval(Duration.ofSeconds(1)).until(
+                () -> cluster.control().services().stream().mapToInt(ServiceView::getRunningTasks).sum() == 2 * count);
     }
 
     /** Lets the processes settle for {@code period}, then measures them for the same time. */

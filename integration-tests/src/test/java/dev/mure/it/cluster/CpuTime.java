@@ -1,16 +1,23 @@
 package dev.mure.it.cluster;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 
-/** Measures the CPU time that a process has used since this object was created. */
+/** Measures the CPU time that a process and its exited children have used since this object was created. */
 public final class CpuTime {
 
-    private final ProcessHandle process;
+    private static final long MILLIS_PER_TICK = 10;
+
+    private final Path stat;
     private final Duration baseline;
     private final long startNanos = System.nanoTime();
 
     public CpuTime(long pid) {
-        process = ProcessHandle.of(pid).orElseThrow();
+        stat = Path.of("/proc/" + pid + "/stat");
         baseline = total();
     }
 
@@ -24,6 +31,14 @@ public final class CpuTime {
     }
 
     private Duration total() {
-        return process.info().totalCpuDuration().orElseThrow();
+        try {
+            String line = Files.readString(stat);
+            String[] afterName = line.substring(line.lastIndexOf(')') + 2).split(" ", -1);
+            // The fields utime, stime, cutime and cstime.
+            long ticks = Arrays.stream(afterName, 11, 15).mapToLong(Long::parseLong).sum();
+            return Duration.ofMillis(ticks * MILLIS_PER_TICK);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

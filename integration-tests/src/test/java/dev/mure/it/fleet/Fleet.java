@@ -6,6 +6,7 @@ import dev.mure.trust.JoinToken;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,10 +25,11 @@ public final class Fleet implements AutoCloseable {
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     private final ClusterHarness cluster;
+    private final TaskPort taskPort = new TaskPort();
     private final List<SimulatedNode> nodes = new ArrayList<>();
 
     /** Creates an empty fleet. */
-    public Fleet(ClusterHarness cluster) {
+    public Fleet(ClusterHarness cluster) throws IOException {
         this.cluster = cluster;
     }
 
@@ -38,7 +40,8 @@ public final class Fleet implements AutoCloseable {
         while (nodes.size() < size) {
             String name = "w" + (nodes.size() + 1);
             Collections.rotate(managers, 1);
-            nodes.add(new SimulatedNode(name, cluster.directory().resolve(name), token, List.copyOf(managers)));
+            nodes.add(new SimulatedNode(name, cluster.directory().resolve(name), token, List.copyOf(managers),
+                    taskPort.address()));
             if (nodes.size() % JOIN_BATCH_SIZE == 0 || nodes.size() == size) {
                 Awaitility.await("nodes that join").atMost(JOIN_TIMEOUT).until(this::isConnected);
             }
@@ -90,6 +93,11 @@ public final class Fleet implements AutoCloseable {
         return nodes.stream().mapToLong(SimulatedNode::attempts).sum();
     }
 
+    /** Returns the number of messages with routes that the nodes have received so far. */
+    public long routeMessages() {
+        return nodes.stream().mapToLong(SimulatedNode::routeMessages).sum();
+    }
+
     /** Returns the number of live nodes. */
     public int size() {
         return (int) liveNodes().count();
@@ -118,12 +126,18 @@ public final class Fleet implements AutoCloseable {
         return nodes.stream().flatMap(SimulatedNode::runningImages).filter(image::equals).count();
     }
 
+    /** Returns the number of live nodes that run a task. */
+    public long nodesWithTasks() {
+        return nodes.stream().filter(node -> node.runningImages().findAny().isPresent()).count();
+    }
+
     private Stream<SimulatedNode> liveNodes() {
         return nodes.stream().filter(SimulatedNode::isAlive);
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         nodes.forEach(SimulatedNode::close);
+        taskPort.close();
     }
 }

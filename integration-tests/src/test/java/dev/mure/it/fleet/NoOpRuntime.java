@@ -61,6 +61,11 @@ final class NoOpRuntime implements ContainerRuntime {
 
     private final Map<String, Container> containers = new ConcurrentHashMap<>();
     private final LongAdder started = new LongAdder();
+    private final InetSocketAddress taskPort;
+
+    NoOpRuntime(InetSocketAddress taskPort) {
+        this.taskPort = taskPort;
+    }
 
     /** Returns the number of containers started so far. */
     long startedCount() {
@@ -136,6 +141,11 @@ final class NoOpRuntime implements ContainerRuntime {
         return new UsageSample(running.stream().collect(Collectors.toMap(ref -> ref, _ -> zero)), "");
     }
 
+    @Override
+    public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port) {
+        return Optional.of(taskPort);
+    }
+
     // --- Features that a simulated node lacks
 
     @Override
@@ -188,11 +198,6 @@ final class NoOpRuntime implements ContainerRuntime {
     @Override
     public TaskAccess access() {
         throw new UnsupportedOperationException("these tasks have no logs and no shell");
-    }
-
-    @Override
-    public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port) {
-        return Optional.empty();
     }
 
     @Override

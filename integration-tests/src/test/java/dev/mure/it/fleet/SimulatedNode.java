@@ -1,10 +1,11 @@
 package dev.mure.it.fleet;
 
+import com.google.protobuf.ByteString;
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.images.ImagePrefetcher;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.routes.RouteAssembler;
-import dev.mure.agent.runtime.NetworkAccess;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
@@ -28,6 +29,7 @@ import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.ManagerMessage;
+import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RequestsCounted;
 import io.grpc.CallOptions;
@@ -42,6 +44,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,6 +52,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -59,9 +63,10 @@ final class SimulatedNode implements AutoCloseable {
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(5);
 
     private final String name;
-    private final NoOpRuntime runtime = new NoOpRuntime();
+    private final NoOpRuntime runtime;
     private final Thread thread;
     private final AtomicLong attempts = new AtomicLong();
+    private final LongAdder routeMessages = new LongAdder();
     private volatile boolean dead;
     private volatile Optional<Connection> session = Optional.empty();
     /** If present, all other managers are unreachable. */
@@ -70,8 +75,9 @@ final class SimulatedNode implements AutoCloseable {
     private record Connection(String manager, ClientCall<?, ?> call) {}
 
     /** Joins the cluster and runs a session until closed. */
-    SimulatedNode(String name, Path directory, JoinToken token, List<String> managers) {
+    SimulatedNode(String name, Path directory, JoinToken token, List<String> managers, InetSocketAddress taskPort) {
         this.name = name;
+        runtime = new NoOpRuntime(taskPort);
         thread = Thread.ofVirtual().name(name).start(() -> {
             try {
                 run(DataDirectory.open(directory), token, managers);
@@ -97,7 +103,8 @@ final class SimulatedNode implements AutoCloseable {
         NodeDescription description = description();
         try (ClusterFile cluster = ClusterFile.open(directory.resolve("agent"));
                 TaskRegistry tasks =
-                        new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
+                        new TaskRegistry(id, runtime, _ -> NetworkAttachments.NONE, outbox,
+                                SupervisionSettings.defaults());
                 TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dialer);
                 PushedImageStore pushedImages = new PushedImageStore(directory.resolve("agent"), runtime.imageLoader());
                 ImagePrefetcher prefetcher = new ImagePrefetcher(runtime, pushedImages, tasks::usesImage, () -> 0);
@@ -126,6 +133,10 @@ final class SimulatedNode implements AutoCloseable {
                 .setRuntime(runtime.describe().runtime())
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .setTrafficAddress("127.0.0.1:1")
+                .setHttpPort(80)
+                .setHttpsPort(443)
+                .setNetworks(NetworkMembership.newBuilder().setMtu(1_420)
+                        .setPublicKey(ByteString.copyFromUtf8("%32s".formatted(name))))
                 .build();
     }
 
@@ -149,10 +160,12 @@ final class SimulatedNode implements AutoCloseable {
 
         @Override
         public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-            ClientCall<Q, R> call = next.newCall(method, options);
             if (!method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName())) {
-                return call;
+                return next.newCall(method, options);
             }
+            ClientCall<Q, R> call = next.newCall(method.toBuilder()
+                    .setResponseMarshaller(new RouteDiscarder<>(method.getResponseMarshaller(), routeMessages)).build(),
+                    options);
             attempts.incrementAndGet();
             return new SimpleForwardingClientCall<>(call) {
                 @Override
@@ -218,6 +231,10 @@ final class SimulatedNode implements AutoCloseable {
 
     boolean isAlive() {
         return !dead;
+    }
+
+    long routeMessages() {
+        return routeMessages.sum();
     }
 
     long startedTasks() {

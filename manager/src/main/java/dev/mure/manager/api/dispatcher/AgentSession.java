@@ -25,7 +25,6 @@ import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.Routes;
 import dev.mure.v1.Session;
 import dev.mure.v1.SessionOpened;
 import dev.mure.v1.StatusAck;
@@ -447,10 +446,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         }
         routes.updateSince(routeVersion, openedIndex.get(), agent.get()).ifPresent(update -> {
             routeVersion = update.version();
-            for (Routes part : update.messages()) {
-                sentRoutesIndex = part.getIndex();
-                stream.send(ManagerMessage.newBuilder().setRoutes(part).build());
-            }
+            sentRoutesIndex = update.index();
+            update.messages().forEach(stream::send);
         });
     }
 

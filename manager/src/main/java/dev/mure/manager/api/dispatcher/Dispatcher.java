@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.AppliedState.Change;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.StateDelta;
@@ -46,6 +47,10 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
      * during the pause are coalesced into the next message.
      */
     private static final Duration ROUTES_PAUSE_PER_SESSION = Duration.ofMillis(1);
+    /** Large changes prolong the pause, so that they leave CPU time and bandwidth to reports and assignments. */
+    private static final long ROUTE_BYTES_PER_MILLI = 10_000;
+    /** Well below the time after which a held stop is released without acknowledgements. */
+    private static final long MAX_EXTRA_PAUSE_MILLIS = 1_000;
 
     private final AppliedState applied;
     private final IdSource ids;
@@ -199,13 +204,23 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         try {
             Change change = new Change(applied.current(), StateDelta.RESTORED);
             int notified = sessions.updateRoutes(change.state(), change.delta());
-            while (!stopped.await(notified * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
+            while (pauseRoutes(notified)) {
                 change = awaitDueChanges(new RouteBacklog(change.state(), sessions.routes().snapshot()));
                 notified = sessions.updateRoutes(change.state(), change.delta());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Waits in proportion to the cost of the last change of the routes. Returns false if the dispatcher is closed. */
+    private boolean pauseRoutes(int notifiedSessions) throws InterruptedException {
+        if (stopped.await(notifiedSessions * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
+            return false;
+        }
+        long extraMillis = Math.min(MAX_EXTRA_PAUSE_MILLIS, sessions.routes().takeSentBytes() / ROUTE_BYTES_PER_MILLI);
+        boolean stopsAreWaiting = !HeldStops.awaitingRoutes(applied.current()).isEmpty();
+        return !stopped.await(stopsAreWaiting ? 0 : extraMillis, TimeUnit.MILLISECONDS);
     }
 
     private Change awaitDueChanges(RouteBacklog backlog) throws InterruptedException {

@@ -1,5 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnknownFieldSet.Field;
 import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
@@ -7,16 +9,18 @@ import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Routes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Caches the routes derived from this manager's state. All sessions send the same routes, so they are derived once, and
- * the messages are built once for all sessions at the same version. One thread applies changes; any thread may read.
+ * the messages are encoded once for all sessions at the same version. One thread applies changes; any thread may read.
  */
 final class RouteCache {
 
@@ -31,8 +35,13 @@ final class RouteCache {
         static final Version NONE = new Version(-1, RouteSnapshot.NONE);
     }
 
-    /** The messages that bring a session up to a version. */
-    record Update(Version version, List<Routes> messages) {}
+    /**
+     * The messages that bring a session up to a version.
+     *
+     * @param index the state index in the messages
+     * @param messages only for sending: their fields cannot be read, and their text would show private keys
+     */
+    record Update(Version version, long index, List<ManagerMessage> messages) {}
 
     private record UpdateKey(long versionIndex, int level) {}
 
@@ -44,6 +53,7 @@ final class RouteCache {
     private volatile Current current = new Current(Version.NONE, 0, new ConcurrentHashMap<>());
 
     private volatile boolean hasChallenges;
+    private final LongAdder sentBytes = new LongAdder();
 
     /** True if the routes have a challenge, for which the leader may await acknowledgements. */
     boolean hasChallenges() {
@@ -83,16 +93,33 @@ final class RouteCache {
             return Optional.empty();
         }
         int level = FeatureLevel.of(agent.getFeatureLevel());
-        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> {
+        Update update = snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> {
             RouteSnapshot routes = routesForLevel(snapshot.version, level);
             List<Routes> messages = sent.equals(Version.NONE)
                     ? routes.fullSync(snapshot.index)
                     : routes.diffFrom(routesForLevel(sent, level), snapshot.index,
                             level >= Feature.ROUTE_TARGET_CHANGES.level());
             // The filter depends only on the agent's level.
-            return new Update(snapshot.version,
-                    messages.stream().map(part -> CompatiblePorts.filter(part, agent)).toList());
-        }));
+            return new Update(snapshot.version, snapshot.index,
+                    messages.stream().map(part -> encode(CompatiblePorts.filter(part, agent))).toList());
+        });
+        if (!sent.equals(Version.NONE)) {
+            update.messages.forEach(message -> sentBytes.add(message.getSerializedSize()));
+        }
+        return Optional.of(update);
+    }
+
+    /** Returns the size of the changes that sessions have taken since the last call, without their initial routes. */
+    long takeSentBytes() {
+        return sentBytes.sumThenReset();
+    }
+
+    /** An unknown field has the same wire format as the real one, but each session only has to copy its bytes. */
+    private static ManagerMessage encode(Routes routes) {
+        Field field = Field.newBuilder().addLengthDelimited(routes.toByteString()).build();
+        UnknownFieldSet fields =
+                UnknownFieldSet.newBuilder().addField(ManagerMessage.ROUTES_FIELD_NUMBER, field).build();
+        return ManagerMessage.newBuilder().setUnknownFields(fields).build();
     }
 
     private static RouteSnapshot routesForLevel(Version version, int level) {

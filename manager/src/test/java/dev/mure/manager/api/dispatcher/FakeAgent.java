@@ -1,5 +1,6 @@
 package dev.mure.manager.api.dispatcher;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignments;
@@ -64,7 +65,7 @@ final class FakeAgent implements AutoCloseable {
 
                     @Override
                     public void onNext(ManagerMessage message) {
-                        received.add(message);
+                        received.add(overTheWire(message));
                     }
 
                     @Override
@@ -78,6 +79,15 @@ final class FakeAgent implements AutoCloseable {
                     }
                 });
         return this;
+    }
+
+    /** The in-process transport passes objects, in which encoded routes are not readable. */
+    private static ManagerMessage overTheWire(ManagerMessage message) {
+        try {
+            return ManagerMessage.parseFrom(message.toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
     }
 
     FakeAgent hello(String nodeId) {

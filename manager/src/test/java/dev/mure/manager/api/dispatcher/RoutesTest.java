@@ -29,6 +29,7 @@ import dev.mure.v1.NodeObservations;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.ReportRequest;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteNetwork;
@@ -173,6 +174,35 @@ class RoutesTest extends DispatcherFixture {
 
             assertThat(nextRoutes(agent).getChanged(0).getTargetChanges().getAddedList()).map(RouteTarget::getTaskId)
                     .containsExactly("new");
+        }
+    }
+
+    @Test
+    void routesThatAnAgentHasNotReadHoldUpNeitherItsReportsNorItsAssignments() throws Exception {
+        putService("web", 8080);
+        createRunningTask("web", "own", "n1");
+        Hello.Builder hello = Hello.newBuilder().setNodeId("n1")
+                .setDescription(NodeDescription.newBuilder().setFeatureLevel(4).setTrafficAddress("n1:7375"));
+        try (FakeAgent slow = new FakeAgent(channel, 5).hello(hello)) {
+            nextRoutes(slow);
+            try (FakeAgent fast = connectAgent("n2")) {
+                nextRoutes(fast);
+                createRunningTask("inner", "new", "n1");
+                createRunningTask("inner", "marker", "n2");
+                assertThat(fast.next().hasAssignments()).isTrue();
+                for (int i = 0; i < 10; i++) {
+                    createRunningTask("web", "t" + i, "n2");
+                    nextRoutes(fast);
+                }
+
+                slow.heartbeat("disk full");
+                await().untilAsserted(() -> assertThat(reportRequests).flatMap(ReportRequest::getObservedList)
+                        .anyMatch(observed -> observed.getProblem().equals("disk full")));
+                slow.requestMore(2);
+
+                assertThat(slow.next().getAssignments().getChangedList()).map(Assignment::getTaskId).contains("new");
+                assertThat(targetIds(slow.next().getRoutes())).as("all changes in one message").hasSize(11);
+            }
         }
     }
 

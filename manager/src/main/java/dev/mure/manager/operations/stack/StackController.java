@@ -13,6 +13,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.StackStep;
 import java.time.Duration;
 
 /**
@@ -24,6 +25,9 @@ public final class StackController extends LeaderTask {
 
     /** Includes the time to find out that a manager does not answer the query for its feature level. */
     private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(15);
+    /** A poll visits every task of the services that are being deployed, so large deployments are polled less often. */
+    private static final int TASKS_PER_PAUSE_MILLI = 5;
+    private static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final IdSource ids;
     private final ContainedFailures failures;
@@ -58,7 +62,22 @@ public final class StackController extends LeaderTask {
         }
         if (!busy && failures.names().isEmpty()) {
             awaitNewerThan(snapshot);
+        } else {
+            Thread.sleep(Math.min(MAX_PAUSE_MILLIS, tasksBeingDeployed(snapshot) / TASKS_PER_PAUSE_MILLI));
         }
+    }
+
+    private static int tasksBeingDeployed(ClusterState state) {
+        int tasks = 0;
+        for (NamedObject stack : state.objects(KindCase.STACK)) {
+            for (StackStep step : stack.getStack().getRollout().getStepsList()) {
+                if (step.getProgress() == StackStep.Progress.UNDER_WAY) {
+                    tasks += state.serviceByName(step.getServiceName())
+                            .map(service -> state.taskCountOfService(service.getId())).orElse(0);
+                }
+            }
+        }
+        return tasks;
     }
 
     private void reconcile(ClusterState snapshot, NamedObject stack) throws InterruptedException {

@@ -217,14 +217,20 @@ public final class NodeCapacity {
         return Optional.empty();
     }
 
-    Stream<RequiredNetwork.Problem> permanentNetworkProblems(TaskRequirements requirements) {
-        return requirements.networks().stream().flatMap(network -> network.check(node).stream());
+    Optional<PlacementFailure> findNetworkFailure(TaskRequirements requirements) {
+        for (RequiredNetwork network : requirements.networks()) {
+            Optional<RequiredNetwork.Problem> problem = network.check(node);
+            if (problem.isPresent()) {
+                return Optional.of(problem.get().failure());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Describes the problems that the task's networks have on this node. */
     public List<String> describeNetworkProblems(TaskRequirements requirements) {
-        List<String> permanent =
-                permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::description).distinct().toList();
+        List<String> permanent = requirements.networks().stream().flatMap(network -> network.check(node).stream())
+                .map(RequiredNetwork.Problem::description).distinct().toList();
         return permanent.isEmpty()
                 ? requirements.networks()
                         .stream()

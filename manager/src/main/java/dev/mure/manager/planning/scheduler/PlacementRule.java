@@ -41,7 +41,7 @@ enum PlacementRule {
             case INGRESS -> PlacementFailure.OLDER_AGENT
                     .unless(!task.needsIngress() || !node.getDescription().getTrafficAddress().isEmpty());
             case DEVICES -> task.selector().checkDevices(node);
-            case NETWORKS -> capacity.permanentNetworkProblems(task).map(RequiredNetwork.Problem::failure).findFirst();
+            case NETWORKS -> capacity.findNetworkFailure(task);
             case CONFLICTS -> capacity.findConflict(task.demand(), takenOver);
             case ADDRESSES ->
                     PlacementFailure.ADDRESS.unless(capacity.hasAddresses(task.networks(), task.predecessorNodeId()));

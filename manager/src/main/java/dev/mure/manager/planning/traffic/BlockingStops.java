@@ -41,6 +41,9 @@ public final class BlockingStops {
     }
 
     private static boolean isServing(ClusterState state, Service service) {
+        if (state.slotIndex(service.getId()).steadyCount() > 0) {
+            return true; // Spares each stop of a large service the visit to all its tasks.
+        }
         return state.tasksOfService(service.getId()).stream()
                 .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.mayBeRunning(state, task));
     }

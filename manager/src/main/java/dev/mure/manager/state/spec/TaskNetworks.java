@@ -12,6 +12,8 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -25,14 +27,18 @@ public final class TaskNetworks {
 
     /** Returns the sorted ids of a spec's networks, excluding the engine's built-in networks, which have no id. */
     public static List<String> of(TaskSpec spec) {
-        return spec.getNetworksCount() == 0
-                ? List.of()
-                : spec.getNetworksList()
-                        .stream()
-                        .map(NetworkAttachment::getTarget)
-                        .filter(target -> !BuiltInNetworks.contains(target))
-                        .sorted()
-                        .toList();
+        if (spec.getNetworksCount() == 0) {
+            return List.of();
+        }
+        // A loop, because each step of a rollout calls this for every service.
+        List<String> ids = new ArrayList<>(spec.getNetworksCount());
+        for (NetworkAttachment attachment : spec.getNetworksList()) {
+            if (!BuiltInNetworks.contains(attachment.getTarget())) {
+                ids.add(attachment.getTarget());
+            }
+        }
+        Collections.sort(ids);
+        return Collections.unmodifiableList(ids);
     }
 
     /** Returns the networks of the revision that the task runs. */

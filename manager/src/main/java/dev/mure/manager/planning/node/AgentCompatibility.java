@@ -70,8 +70,14 @@ public final class AgentCompatibility {
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
                 && TaskStates.isDesired(task)
                 && state.node(task.getNodeId())
+                        .filter(node -> !supportsEverything(node.getDescription()))
                         .flatMap(node -> check(node.getDescription(), requiredFieldsOf(state, task)))
                         .isPresent();
+    }
+
+    /** Spares each starting task the scan of its spec, which uses reflection. */
+    private static boolean supportsEverything(NodeDescription agent) {
+        return agent.getFeatureLevel() >= FeatureLevel.CURRENT && agent.getUnsupportedCount() == 0;
     }
 
     private static NewFields requiredFieldsOf(ClusterState state, Task task) {

@@ -35,23 +35,22 @@ public record RollbackTargets(ClusterState state, Service service) {
     private static final Comparator<Revision> BY_LAST_USE = Comparator
             .comparingLong((Revision revision) -> Math.max(revision.getNumber(), revision.getRestoredAfter()))
             .thenComparingLong(Revision::getRestoredAfter);
+    private static final Comparator<Revision> STABLE_LAST = Comparator.comparing(Revision::getStable);
 
     /**
      * Returns the stable revision that ran last or, if there is none, the last one that all slots ran at least briefly.
      * Skips revisions that are rejected, known to fail their requests, equal to the current one or no longer runnable.
      */
     public Optional<Revision> target() {
-        return target(_ -> true);
+        return candidates(this::isAlternative).max(STABLE_LAST.thenComparing(BY_LAST_USE));
     }
 
-    private Optional<Revision> target(Predicate<Revision> eligible) {
+    private Stream<Revision> candidates(Predicate<Revision> eligible) {
         // The failure of a rotation may be due to its content, so it does not count against the revision before it.
-        List<Revision> candidates =
-                revisions().filter(revision -> !revision.getRejected() && revision.getFailedRequests().isEmpty()
-                        && eligible.test(revision) && isAlternative(revision)
-                        && (releases().failure(revision).isEmpty() || releases().isCurrent(revision))).toList();
-        return candidates.stream().filter(Revision::getStable).max(BY_LAST_USE)
-                .or(() -> candidates.stream().filter(Revision::hasStableAt).max(BY_LAST_USE));
+        return revisions().filter(revision -> (revision.getStable() || revision.hasStableAt())
+                && !revision.getRejected() && revision.getFailedRequests().isEmpty()
+                && eligible.test(revision)
+                && (releases().failure(revision).isEmpty() || releases().isCurrent(revision)));
     }
 
     /** Returns a revision of the last good release other than the current one. */
@@ -60,24 +59,27 @@ public record RollbackTargets(ClusterState state, Service service) {
     }
 
     public Optional<Revision> lastGoodRelease(Predicate<Revision> eligible) {
-        Predicate<Revision> other = revision -> eligible.test(revision) && !releases().isCurrent(revision);
-        // A good release may have run last as a revision with newer content, which had no time to become stable.
-        for (Revision used : revisions().filter(revision -> !revision.getRejected()).sorted(BY_LAST_USE.reversed())
-                .toList()) {
-            Optional<Revision> good = target(revision -> revision.getStable()
-                    && Rotations.isSameRelease(state, service, revision, used) && other.test(revision));
-            if (good.isPresent()) {
-                return good;
-            }
-        }
-        return target(other);
+        return lastGood(eligible.and(revision -> !releases().isCurrent(revision) && isAlternative(revision)));
     }
 
-    /** Returns the good revisions that existed when a revision last became current. One may be current again. */
-    private Stream<Revision> goodUpTo(Revision last) {
+    private Optional<Revision> lastGood(Predicate<Revision> eligible) {
+        return candidates(eligible)
+                .max(STABLE_LAST.thenComparing(this::lastUse, BY_LAST_USE).thenComparing(BY_LAST_USE));
+    }
+
+    /** An earlier good release may have run last as a revision with newer content, which had no time to become stable. */
+    private Revision lastUse(Revision good) {
+        if (!good.getStable() || releases().isCurrent(good)) {
+            return good;
+        }
+        return releases().revisionsOf(good).stream().filter(used -> !used.getRejected()).max(BY_LAST_USE).orElse(good);
+    }
+
+    /** Matches the good revisions that existed when a revision last became current. One may be current again. */
+    private Predicate<Revision> goodUpTo(Revision last) {
         long newest = Math.max(last.getNumber(), last.getRestoredAfter());
-        return revisions().filter(revision -> revision.getNumber() <= newest && revision.getStable()
-                && !revision.getRejected() && !releases().isBad(revision) && Rollback.isRunnable(state, revision));
+        return revision -> revision.getNumber() <= newest && revision.getStable() && !releases().isBad(revision)
+                && Rollback.isRunnable(state, revision);
     }
 
     /**
@@ -229,17 +231,15 @@ public record RollbackTargets(ClusterState state, Service service) {
         }
         boolean hasLeftStep = !releases.isCurrent(previous.get()) && history.state()
                 .revision(targets.service().getId(), step.getRevision()).filter(releases::isCurrent).isEmpty();
-        Optional<Revision> returnedTo =
-                targets.goodUpTo(previous.get()).filter(good -> hasLeftStep && releases.isCurrent(good))
-                        .max(BY_LAST_USE);
+        Predicate<Revision> earlier = targets.goodUpTo(previous.get());
+        Optional<Revision> returnedTo = targets.lastGood(earlier.and(releases::isCurrent)).filter(_ -> hasLeftStep);
         if (returnedTo.isPresent() || releases.isGood(previous.get())) {
             return returnedTo;
         }
         // A completed deployment vouches for its release. A release without replicas had no chance to become good.
         boolean unproven = targets.isManual(history, previous.get())
                 && (spec.hasGlobal() || spec.getReplicated().getReplicas() > 0);
-        return targets.goodUpTo(previous.get()).max(BY_LAST_USE)
-                .filter(_ -> unproven || releases.isBad(previous.get()));
+        return targets.lastGood(earlier).filter(_ -> unproven || releases.isBad(previous.get()));
     }
 
     /** Gives each service of the target its last good release that did not come with one of the undone deployments. */
@@ -260,9 +260,9 @@ public record RollbackTargets(ClusterState state, Service service) {
             RollbackTargets targets = new RollbackTargets(history.state(), service.get());
             Revision recorded = history.revision(deployed.build()).orElseThrow();
             Revision current = history.state().currentRevision(service.get()).orElseThrow();
-            Revision last = targets.goodUpTo(replaced.getOrDefault(deployed.getId(), current))
-                    .filter(good -> good.getMeta().getCreatedVersion() < nextIndex || targets.isManual(history, good))
-                    .max(BY_LAST_USE).orElse(recorded);
+            Predicate<Revision> kept = targets.goodUpTo(replaced.getOrDefault(deployed.getId(), current))
+                    .and(good -> good.getMeta().getCreatedVersion() < nextIndex || targets.isManual(history, good));
+            Revision last = targets.lastGood(kept).orElse(recorded);
             if (targets.releases().revisionsOf(recorded).stream().allMatch(own -> BY_LAST_USE.compare(own, last) < 0)) {
                 deployed.setRevision(last.getNumber())
                         .setSettings(TargetPorts.of(last).applyTo(deployed.getSettings()));

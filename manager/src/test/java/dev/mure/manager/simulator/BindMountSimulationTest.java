@@ -21,44 +21,25 @@ import dev.mure.v1.UpdateServiceRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates services with writable bind mounts, under the invariant of {@link SimulatedDirectory}. {@code
- * -Dmure.sim.binds=N} sets the number of histories, and {@code -Dmure.seed=N} the seed of the first. {@code
- * -Dmure.sim.seed=N} replays one history with a readable trace.
- */
+/** Simulates services with writable bind mounts, under the invariants of {@link SimulatedDirectory}. */
 @Tag("random")
 @Tag("long")
 @Tag("volumes")
 class BindMountSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.binds", 30);
-    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
     private static final int ACTIONS = 40;
 
     @Test
     void noTaskStartsOnAnEmptyOrStaleDirectoryUnnoticed() {
-        Long singleSeed = Long.getLong("mure.sim.seed");
-        if (singleSeed != null) {
-            run(singleSeed, true);
-        } else {
-            LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).forEach(seed -> run(seed, false));
-        }
+        SimulationKind.BINDS.runner().test();
     }
 
-    private static void run(long seed, boolean traced) {
-        Simulation simulation = Simulation.ofPlainCluster(seed, traced);
-        try {
-            new Operator(simulation).run();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("-Dmure.sim.seed=" + seed + ": " + e.getMessage(), e);
-        } finally {
-            System.out.print(simulation.traceOutput());
-        }
+    static void run(long seed, boolean traced) {
+        new Operator(Simulation.ofPlainCluster(seed, traced)).run();
     }
 
     /** Sends random requests, and injects faults between them. */
@@ -87,14 +68,9 @@ class BindMountSimulationTest {
         }
 
         private void act(SimulatedDirectory directory, SimulatedAgent agent, int step) {
-            switch (simulation.random().nextInt(11)) {
-                case 0, 1, 2 -> update(directory, spec -> {
-                    spec.getTaskBuilder().getContainerBuilder()
-                            .setImage(SimulatedImage.random(simulation.random()).tagged(step));
-                    spec.getUpdateBuilder().setOrder(pick(List.of(UpdateConfig.Order.STOP_FIRST,
-                            UpdateConfig.Order.START_FIRST, UpdateConfig.Order.AUTO)));
-                    spec.getReplicatedBuilder().setReplicas(1);
-                });
+            switch (simulation.random().nextInt(12)) {
+                case 0, 1, 2 -> release(directory, SimulatedImage.random(simulation.random()).tagged(step), pick(List
+                        .of(UpdateConfig.Order.STOP_FIRST, UpdateConfig.Order.START_FIRST, UpdateConfig.Order.AUTO)));
                 case 3 -> update(directory,
                         spec -> spec.getReplicatedBuilder().setReplicas(1 - spec.getReplicated().getReplicas()));
                 case 4 -> request(new RollbackService(
@@ -103,8 +79,31 @@ class BindMountSimulationTest {
                 case 6 -> agent.injectFault();
                 case 7 -> simulation.changeLeader();
                 case 8 -> setAvailability(agent, Node.Availability.DRAIN);
+                case 9 -> supersedeReplacementElsewhere(directory, step);
                 default -> setAvailability(agent, Node.Availability.ACTIVE);
             }
+        }
+
+        /** Updates again while the old task has a replacement on another node, which chance alone rarely does. */
+        private void supersedeReplacementElsewhere(SimulatedDirectory directory, int step) {
+            for (SimulatedAgent agent : simulation.agents()) {
+                if (directory.isCurrentOn(agent.nodeId())) {
+                    setAvailability(agent, Node.Availability.PAUSE);
+                    release(directory, SimulatedImage.SLOW.tagged(step), UpdateConfig.Order.START_FIRST);
+                    advance(simulation.random().nextInt(5_000));
+                    setAvailability(agent, Node.Availability.ACTIVE);
+                    release(directory, SimulatedImage.GOOD.tagged(step), UpdateConfig.Order.START_FIRST);
+                    return;
+                }
+            }
+        }
+
+        private void release(SimulatedDirectory directory, String image, UpdateConfig.Order order) {
+            update(directory, spec -> {
+                spec.getTaskBuilder().getContainerBuilder().setImage(image);
+                spec.getUpdateBuilder().setOrder(order);
+                spec.getReplicatedBuilder().setReplicas(1);
+            });
         }
 
         private void create(SimulatedDirectory directory) {

@@ -1,18 +1,12 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.storage.BindLocator;
-import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Label;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ResourceAmounts;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
@@ -22,11 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Checks I14: no node is overcommitted in CPUs, memory or host ports. All usage is recomputed from the tasks,
+ * Checks that no node is overcommitted in CPUs, memory or host ports. All usage is recomputed from the tasks,
  * independently of the node loads cached in the state.
  */
 final class CapacityInvariant {
@@ -36,15 +31,17 @@ final class CapacityInvariant {
     /** Checks that the peak demand of the node's tasks, as known to the managers, fits the node. */
     static void check(ClusterState state, String nodeId) {
         Optional<Node> node = state.node(nodeId);
-        List<Task> tasks = occupants(state, nodeId).filter(task -> hasDemand(spec(state, task))).toList();
+        List<Task> tasks = occupants(state, nodeId).filter(task -> hasDemand(ObservedTasks.spec(state, task))).toList();
         if (node.isEmpty() || tasks.isEmpty()) {
             return;
         }
-        assertThat(peakDemand(state, tasks, CapacityInvariant::cpus)).as("CPUs reserved on " + nodeId)
-                .isLessThanOrEqualTo(node.get().getDescription().getNanoCpus());
-        assertThat(peakDemand(state, tasks, CapacityInvariant::memory)).as("memory reserved on " + nodeId)
-                .isLessThanOrEqualTo(node.get().getDescription().getMemoryBytes());
-        assertThat(portClaims(state, tasks)).as("ports reserved on " + nodeId).doesNotHaveDuplicates();
+        Invariant.CAPACITY.check(
+                peakDemand(state, tasks, CapacityInvariant::cpus) <= node.get().getDescription().getNanoCpus(),
+                "too many CPUs are reserved", tasks);
+        Invariant.CAPACITY.check(
+                peakDemand(state, tasks, CapacityInvariant::memory) <= node.get().getDescription().getMemoryBytes(),
+                "too much memory is reserved", tasks);
+        checkPorts(nodeId, portClaims(state, tasks));
     }
 
     /** Checks that the containers that actually run on a host fit it. */
@@ -53,12 +50,11 @@ final class CapacityInvariant {
             return;
         }
         String name = host.getHostname();
-        assertThat(running.stream().mapToLong(CapacityInvariant::cpus).sum()).as("CPUs used on " + name)
-                .isLessThanOrEqualTo(host.getNanoCpus());
-        assertThat(running.stream().mapToLong(CapacityInvariant::memory).sum()).as("memory used on " + name)
-                .isLessThanOrEqualTo(host.getMemoryBytes());
-        assertThat(running.stream().flatMap(CapacityInvariant::ports)).as("ports used on " + name)
-                .doesNotHaveDuplicates();
+        Invariant.CAPACITY.check(running.stream().mapToLong(CapacityInvariant::cpus).sum() <= host.getNanoCpus(),
+                "too many CPUs are used", name);
+        Invariant.CAPACITY.check(running.stream().mapToLong(CapacityInvariant::memory).sum() <= host.getMemoryBytes(),
+                "too much memory is used", name);
+        checkPorts(name, running.stream().flatMap(CapacityInvariant::ports).toList());
     }
 
     /**
@@ -69,21 +65,20 @@ final class CapacityInvariant {
     }
 
     private static boolean canRun(ClusterState state, Node node, Task task) {
-        TaskSpec spec = spec(state, task);
+        TaskSpec spec = ObservedTasks.spec(state, task);
         List<TaskSpec> specs = new ArrayList<>(
-                occupants(state, node.getId()).map(other -> spec(state, other)).toList());
+                occupants(state, node.getId()).map(other -> ObservedTasks.spec(state, other)).toList());
         List<Integer> usedPorts = specs.stream().flatMap(CapacityInvariant::ports).toList();
         specs.add(spec);
         for (Task other : state.unassignedTasks()) {
             if (!other.getId().equals(task.getId()) && comesFirst(state, node, other, task)) {
-                specs.add(spec(state, other));
+                specs.add(ObservedTasks.spec(state, other));
             }
         }
-        return node.getState() == NodeState.NODE_STATE_READY
-                && node.getAvailability() == Node.Availability.ACTIVE
+        return ObservedTasks.acceptsTasks(state, node.getId())
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
                 && meetsConstraints(spec, node)
-                && new DataLocator(state).allowedNodes(task).allows(node.getId())
+                && ObservedVolumes.allows(state, task, node.getId())
                 && SimulatedNetworks.hasFreeAddresses(state, node, spec)
                 && ports(spec).noneMatch(usedPorts::contains)
                 && specs.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()
@@ -92,7 +87,7 @@ final class CapacityInvariant {
 
     /** True if a pending task's reservations count against another one. Two tasks never wait for each other. */
     private static boolean comesFirst(ClusterState state, Node node, Task first, Task second) {
-        TaskSpec spec = spec(state, first);
+        TaskSpec spec = ObservedTasks.spec(state, first);
         return isTiedTo(state, node, first) && cpus(spec) <= node.getDescription().getNanoCpus()
                 && memory(spec) <= node.getDescription().getMemoryBytes()
                 && (!isTiedTo(state, node, second)
@@ -101,12 +96,13 @@ final class CapacityInvariant {
 
     private static boolean isTiedTo(ClusterState state, Node node, Task task) {
         List<Node> matching = state.nodes().stream()
-                .filter(other -> other.hasDescription() && meetsConstraints(spec(state, task), other)).toList();
+                .filter(other -> other.hasDescription() && meetsConstraints(ObservedTasks.spec(state, task), other))
+                .toList();
         if (!matching.contains(node) || !task.getOnlyNodeId().isEmpty()) {
             return matching.contains(node) && task.getOnlyNodeId().equals(node.getId());
         }
-        return matching.size() == 1 || new DataLocator(state).allowedNodes(task).isOnly(node.getId())
-                || new BindLocator(state).ownNode(task).filter(node.getId()::equals).isPresent();
+        return matching.size() == 1 || ObservedVolumes.dataNodes(state, task).equals(Set.of(node.getId()))
+                || ObservedVolumes.hasDirectoryOn(state, task, node.getId());
     }
 
     /** True if the node satisfies the spec's placement constraints. */
@@ -131,12 +127,6 @@ final class CapacityInvariant {
                 .orElse("");
     }
 
-    static TaskSpec spec(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .map(Revision::getTask)
-                .orElseGet(TaskSpec::getDefaultInstance);
-    }
-
     private static boolean hasDemand(TaskSpec spec) {
         return spec.hasResources() || spec.getPortsCount() > 0;
     }
@@ -153,7 +143,7 @@ final class CapacityInvariant {
         Map<String, Long> concurrent = new HashMap<>();
         Map<String, Long> largest = new HashMap<>();
         for (Task task : tasks) {
-            long demand = amount.applyAsLong(spec(state, task));
+            long demand = amount.applyAsLong(ObservedTasks.spec(state, task));
             concurrent.merge(slotKey(task), mayBeRunning(state, task) ? demand : 0, Long::sum);
             largest.merge(slotKey(task), demand, Math::max);
         }
@@ -171,7 +161,7 @@ final class CapacityInvariant {
         Map<String, List<Integer>> running = new HashMap<>();
         for (Task task : tasks) {
             (mayBeRunning(state, task) ? running : waiting).computeIfAbsent(slotKey(task), slot -> new ArrayList<>())
-                    .addAll(ports(spec(state, task)).toList());
+                    .addAll(ports(ObservedTasks.spec(state, task)).toList());
         }
         running.values().forEach(portClaims::addAll);
         waiting.forEach((slot, ports) -> ports.stream()
@@ -214,5 +204,11 @@ final class CapacityInvariant {
     /** Returns the fixed host ports, excluding those that the runtime allocates. */
     private static Stream<Integer> ports(TaskSpec spec) {
         return spec.getPortsList().stream().map(PortConfig::getPublishedPort).filter(port -> port != 0);
+    }
+
+    private static void checkPorts(String node, List<Integer> ports) {
+        if (!ports.isEmpty()) {
+            Invariant.HOST_PORTS.check(Set.copyOf(ports).size() == ports.size(), "a port is taken twice", node, ports);
+        }
     }
 }

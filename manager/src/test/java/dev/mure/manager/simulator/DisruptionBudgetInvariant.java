@@ -1,16 +1,7 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
@@ -24,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks I10: updates, rollbacks and drains never take more slots out of service than the disruption budget allows.
+ * Checks that updates, rollbacks and drains never take more slots out of service than the disruption budget allows.
  * Tracks the disrupted slots itself, whereas the planners derive them from the state.
  */
 final class DisruptionBudgetInvariant {
@@ -41,19 +32,21 @@ final class DisruptionBudgetInvariant {
             // The slot's data pins it to the node that it is leaving. The planners do not wait for it, so other slots
             // may have followed in the same transaction.
             unavailable.removeIf(other -> other != slot
-                    && !isUnavailable(before, Slot.of(before, new SlotId(service.getId(), other))));
+                    && !isUnavailable(before, ObservedSlot.of(before, service.getId(), other)));
         }
         if (service.hasMaxUnavailable()) {
             // With an explicit max-unavailable limit, unavailable slots count whatever the cause, except those that
             // have only just been refilled.
-            Slot.existingOf(after, service.getId())
+            ObservedSlot.existingOf(after, service.getId())
                     .stream()
-                    .filter(other -> isUnavailable(after, other) && isUnavailable(before, Slot.of(before, other.id()))
-                            && hasUsableNode(after, other))
+                    .filter(other -> isUnavailable(after, other)
+                            && isUnavailable(before, ObservedSlot.of(before, service.getId(), other.number()))
+                            && ObservedTasks.hasUsableNode(after, other.tasks().getLast()))
                     .forEach(other -> unavailable.add(other.number()));
         }
-        assertThat(unavailable).as("slots of " + service.getId() + " out of service")
-                .hasSizeLessThanOrEqualTo(Math.max(maxUnavailable(before, service), maxUnavailable(after, service)));
+        Invariant.DISRUPTION_BUDGET.check(
+                unavailable.size() <= Math.max(maxUnavailable(before, service), maxUnavailable(after, service)),
+                "too many slots are out of service", service.getId(), unavailable);
     }
 
     /** Drops the slots that have recovered. Called after each transaction. */
@@ -65,7 +58,7 @@ final class DisruptionBudgetInvariant {
     }
 
     static int maxUnavailable(ClusterState state, Service service) {
-        int slots = Slot.existingOf(state, service.getId()).size();
+        int slots = ObservedSlot.existingOf(state, service.getId()).size();
         return service.hasMaxUnavailable()
                 ? Math.max(1, slotCount(service.getMaxUnavailable(), slots))
                 : lanes(policy(state, service).getParallelism(), slots);
@@ -74,7 +67,7 @@ final class DisruptionBudgetInvariant {
     /** Returns the update policy in effect. */
     private static UpdateConfig policy(ClusterState state, Service service) {
         return state.rollout(service.getId())
-                .filter(RolloutStates::isInProgress)
+                .filter(ObservedRollouts::isInProgress)
                 .map(Rollout::getPolicy)
                 .orElse(service.getUpdate());
     }
@@ -94,29 +87,18 @@ final class DisruptionBudgetInvariant {
         return share.hasPercent() ? (int) Math.ceil(share.getPercent() * slots / 100.0) : share.getCount();
     }
 
-    private static boolean isUnavailable(ClusterState state, Slot slot) {
+    private static boolean isUnavailable(ClusterState state, ObservedSlot slot) {
         return !slot.desiredTasks().isEmpty() && slot.tasks()
                 .stream()
-                .noneMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+                .noneMatch(task -> ObservedTasks.holdsSlot(state, task) && TaskStates.isRunning(task));
     }
 
     /**
-     * False if the slot is pinned to an unusable node. Such a slot is unavailable until the node returns, and the
-     * planners do not wait for it.
-     */
-    private static boolean hasUsableNode(ClusterState state, Slot slot) {
-        String pinnedNode = slot.tasks().getLast().getOnlyNodeId();
-        return pinnedNode.isEmpty() || state.node(pinnedNode)
-                .filter(node -> node.getState() == NodeState.NODE_STATE_READY
-                        && node.getAvailability() == Node.Availability.ACTIVE)
-                .isPresent();
-    }
-
-    /**
-     * True if the slot's new task is assigned but not yet running, has not failed, and the slot has not been abandoned.
+     * True if the slot is down, and counts against the default budget. The manual exempts a task that cannot be placed,
+     * has failed in the update, has restarted three times in a row, or has been down for the start deadline.
      */
     private static boolean isRecovering(ClusterState state, Service service, int number) {
-        Slot slot = Slot.of(state, new SlotId(service.getId(), number));
+        ObservedSlot slot = ObservedSlot.of(state, service.getId(), number);
         List<SlotProgress> progress = state.rollout(service.getId())
                 .stream()
                 .flatMap(rollout -> rollout.getSlotsList().stream())
@@ -125,19 +107,14 @@ final class DisruptionBudgetInvariant {
         boolean abandoned = progress.stream()
                 .anyMatch(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0);
         return !service.getRemoved() && slot.exists() && isUnavailable(state, slot) && !abandoned
-                && hasUsableNode(state, slot)
-                && slot.tasks().stream().anyMatch(task -> isFirstAttemptWithinDeadline(state, task));
+                && ObservedTasks.hasUsableNode(state, slot.tasks().getLast())
+                && slot.tasks().stream().anyMatch(task -> isExpectedSoon(state, service, task));
     }
 
-    private static boolean isFirstAttemptWithinDeadline(ClusterState state, Task task) {
-        return EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task) && !task.hasRestart()
-                && state.clockMillis() - task.getStatus().getClockMillis() < startDeadlineMillis(state, task);
-    }
-
-    /** Returns the start deadline, after which the planners stop waiting for a task. */
-    private static long startDeadlineMillis(ClusterState state, Task task) {
-        Service service = state.service(task.getServiceId()).orElseThrow();
-        long deadline = Durations.toMillis(policy(state, service).getStartDeadline());
-        return deadline > 0 ? deadline : 5 * 60_000;
+    private static boolean isExpectedSoon(ClusterState state, Service service, Task task) {
+        return ObservedTasks.holdsSlot(state, task) && !ObservedTasks.isUnassigned(task)
+                && task.getRestart().getInARow() < 3
+                && state.clockMillis() - task.getStatus().getClockMillis() < ObservedRollouts
+                        .startDeadlineMillis(policy(state, service));
     }
 }

@@ -1,10 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.judging.TrafficWatches;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Revision;
@@ -14,10 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/**
- * Checks that no judged update leaves a revision stable that fails every request, where the old one did not. A user who
- * intervenes takes over the responsibility.
- */
+/** Checks that no judged update leaves a revision stable that fails every request, where the old one did not. */
 final class EvidenceInvariant {
 
     /** The revisions that fail every request, by the id of the service that is updated to them. */
@@ -25,20 +17,35 @@ final class EvidenceInvariant {
 
     void onApplied(ClusterState before, ClusterState after, boolean byUser) {
         if (byUser) {
-            failing.keySet().removeIf(id -> !before.service(id).equals(after.service(id))
-                    || !before.rollout(id).equals(after.rollout(id)));
+            failing.keySet().removeIf(id -> endsWatch(before, after, id));
             return;
         }
         for (Service service : after.services()) {
             Optional<Rollout> started = after.rollout(service.getId()).filter(rollout -> before.rollout(service.getId())
                     .filter(previous -> previous.getToRevision() == rollout.getToRevision()).isEmpty());
-            if (started.isPresent() && RolloutStates.isJudged(service, started.get())
+            if (started.isPresent() && ObservedRollouts.isUnfinishedUpdate(started.get())
+                    && isJudged(service, started.get())
                     && after.currentRevision(service).filter(Revision::getStable).isEmpty()
                     && SimulatedShares.errorRate(service.getId(), service.getRevision()) == 1
                     && oldTasksWork(after, started.get())) {
                 failing.put(service.getId(), service.getRevision());
             }
         }
+    }
+
+    private static boolean isJudged(Service service, Rollout rollout) {
+        return !service.getRemoved() && service.getEndpoint().getDomainsCount() > 0
+                && rollout.getToRevision() == service.getRevision() && !rollout.getPolicy().getNoJudge();
+    }
+
+    /** True if a user has updated again, rolled back, promoted, overruled the verdict, or turned judging off. */
+    private static boolean endsWatch(ClusterState before, ClusterState after, String serviceId) {
+        Service service = after.service(serviceId).orElse(Service.getDefaultInstance());
+        Rollout previous = before.rollout(serviceId).orElse(Rollout.getDefaultInstance());
+        Rollout rollout = after.rollout(serviceId).orElse(Rollout.getDefaultInstance());
+        return !isJudged(service, rollout) || rollout.getToRevision() != previous.getToRevision()
+                || rollout.getPromoted()
+                || (ObservedRollouts.isJudgedBad(previous) && !ObservedRollouts.isJudgedBad(rollout));
     }
 
     /** Old tasks that fail more than the revision which gives the baseline are taken for a shared outage. */
@@ -52,17 +59,17 @@ final class EvidenceInvariant {
     /** True while a failing revision may still get a late verdict, or the action for one. */
     boolean awaitsVerdict(ClusterState state) {
         return failing.keySet().stream().flatMap(id -> state.rollout(id).stream())
-                .anyMatch(TrafficWatches::continuesAfterCompletion);
+                .anyMatch(rollout -> rollout.hasWatch() && rollout.hasCompletedAt());
     }
 
     void check(ClusterState state) {
         failing.forEach((serviceId, number) -> {
-            boolean getsRequests =
-                    state.tasksOfService(serviceId).stream().anyMatch(task -> task.getRevision() == number
-                            && TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
-            assertThat(state.revision(serviceId, number)
-                    .filter(revision -> getsRequests && revision.getStable() && !revision.getRejected()))
-                    .as("stable revision that fails every request").isEmpty();
+            if (state.tasksOfService(serviceId).stream()
+                    .anyMatch(task -> task.getRevision() == number && ObservedTasks.isServing(state, task))) {
+                Revision revision = state.revision(serviceId, number).orElseThrow();
+                Invariant.BAD_RELEASE_JUDGED.check(!revision.getStable() || revision.getRejected(),
+                        "a stable revision fails every request", serviceId, number);
+            }
         });
     }
 }

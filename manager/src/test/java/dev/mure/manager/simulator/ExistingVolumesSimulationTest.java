@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.StackDecisions;
@@ -30,28 +28,20 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Simulates projects that arrive with some of their volumes, and share others that are new. No process may start away
- * from a volume's data. {@code -Dmure.sim.arrivals=N} sets the number of histories, and {@code -Dmure.seed=N} the seed
- * of the first.
+ * from a volume's data.
  */
 @Tag("random")
 @Tag("long")
 @Tag("volumes")
 class ExistingVolumesSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.arrivals", 40);
-    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
-
     @Test
     void noTaskStartsOnEmptyOrStaleData() {
-        for (long seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES; seed++) {
-            Simulation simulation = Simulation.ofPlainCluster(seed, HISTORIES == 1);
-            try {
-                new Project(simulation).run();
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("history failed; to trace it: -Dmure.sim.arrivals=1 -Dmure.seed=" + seed + "\n"
-                        + simulation.traceOutput(), e);
-            }
-        }
+        SimulationKind.ARRIVALS.runner().test();
+    }
+
+    static void run(long seed, boolean traced) {
+        new Project(Simulation.ofPlainCluster(seed, traced)).run();
     }
 
     private static final class Project {
@@ -182,9 +172,10 @@ class ExistingVolumesSimulationTest {
 
         private void requireAllRunning() {
             pass(300_000);
-            assertThat(simulation.agents().stream().flatMap(agent -> agent.containers().stream())
-                    .filter(SimulatedContainer::isAlive).count()).as("running tasks")
-                    .isEqualTo(stack.getServicesCount());
+            long running = simulation.agents().stream().flatMap(agent -> agent.containers().stream())
+                    .filter(SimulatedContainer::isAlive).count();
+            Invariant.CONVERGENCE.check(running == stack.getServicesCount(), "not every service runs one task",
+                    running);
         }
 
         private void pass(int millis) {
@@ -200,10 +191,8 @@ class ExistingVolumesSimulationTest {
         private void checkData(String nodeId, SimulatedContainer container) {
             for (Mount mount : container.spec.getContainer().getMountsList()) {
                 String dataNode = dataNodes.computeIfAbsent(mount.getSource(), _ -> nodeId);
-                if (!dataNode.equals(nodeId)) {
-                    throw new AssertionError(Trace.task(container.task) + " runs on " + nodeId + ", but the data of "
-                            + mount.getSource() + " is on " + dataNode);
-                }
+                Invariant.EXISTING_DATA_USED.check(dataNode.equals(nodeId), "a task runs away from its data",
+                        container.task, mount.getSource(), dataNode);
             }
         }
 

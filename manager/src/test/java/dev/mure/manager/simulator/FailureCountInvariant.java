@@ -1,26 +1,19 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +25,7 @@ import java.util.stream.Collectors;
 
 /**
  * Counts rollout failures independently from observed task states, and compares the result with each rollout's own
- * count and its reaction (I16, I17).
+ * count and its reaction.
  */
 final class FailureCountInvariant {
 
@@ -70,13 +63,13 @@ final class FailureCountInvariant {
         }
         Service service = before.service(task.getServiceId()).orElseThrow();
         Optional<Rollout> rollout = before.rollout(service.getId())
-                .filter(update -> RolloutStates.isInProgress(update) || RolloutStates.isPaused(update))
+                .filter(update -> ObservedRollouts.isInProgress(update) || ObservedRollouts.isPaused(update))
                 .filter(update -> update.getToRevision() == service.getRevision());
-        CurrentSpec current = new CurrentSpec(before, service);
+        ObservedRelease current = new ObservedRelease(before, service);
         if (rollout.isEmpty() || service.getRemoved() || !current.isUpToDate(task) || !isFailure(before, task)) {
             return;
         }
-        Slot slot = Slot.of(before, new SlotId(service.getId(), task.getSlot()));
+        ObservedSlot slot = ObservedSlot.of(before, service.getId(), task.getSlot());
         boolean tracked =
                 rollout.get().getSlotsList().stream().anyMatch(progress -> progress.getSlot() == slot.number());
         boolean hasDirtyTask = slot.desiredTasks().stream().anyMatch(other -> !current.isUpToDate(other));
@@ -86,14 +79,14 @@ final class FailureCountInvariant {
                 && observed.infrastructureFailures.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
                 slot.otherTasks(task).stream()
-                        .noneMatch(other -> EffectiveTaskState.holdsSlot(before, other) && current.isUpToDate(other));
+                        .noneMatch(other -> ObservedTasks.holdsSlot(before, other) && current.isUpToDate(other));
         if (excused) {
             return;
         }
         observed.possible.add(slot.number());
         boolean inRollout = tracked || hasDirtyTask;
         if (task.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE && inRollout && alone
-                && hasUsableNode(after, task) && hasSteadyDependencies(after, service.getName())) {
+                && ObservedTasks.hasUsableNode(after, task) && hasSteadyDependencies(after, service.getName())) {
             observed.certain.add(slot.number());
         }
     }
@@ -133,7 +126,7 @@ final class FailureCountInvariant {
 
     private static boolean hasSteadyDependencies(ClusterState state, String serviceName) {
         for (NamedObject stack : state.objects(NamedObject.KindCase.STACK)) {
-            for (String name : StackStates.dependencies(stack.getStack()).getOrDefault(serviceName, List.of())) {
+            for (String name : dependencies(stack.getStack(), serviceName)) {
                 boolean steady = state.serviceByName(name).map(other -> other.hasJob() || hasSteadyTask(state, other))
                         .orElse(true);
                 if (!steady || !hasSteadyDependencies(state, name)) {
@@ -144,17 +137,19 @@ final class FailureCountInvariant {
         return true;
     }
 
-    private static boolean hasSteadyTask(ClusterState state, Service service) {
-        return state.tasksOfService(service.getId()).stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task)
-                && task.getStatus().getRunningClockMillis() + DEPENDENCY_MARGIN_MILLIS <= state.clockMillis());
+    /** Returns the service's {@code depends_on}. After a rollback, the files of either deployment may apply. */
+    private static List<String> dependencies(Stack stack, String serviceName) {
+        List<StackStep> steps = new ArrayList<>(stack.getRollout().getStepsList());
+        if (ObservedRollouts.isRollback(stack.getRollout())) {
+            steps.addAll(stack.getPrevious().getStepsList());
+        }
+        return steps.stream().filter(step -> step.getServiceName().equals(serviceName) && !step.getGoes())
+                .flatMap(step -> step.getDependsOnList().stream()).toList();
     }
 
-    /** False if the task is pinned to a node that accepts no tasks; the rollout ignores such a slot. */
-    private static boolean hasUsableNode(ClusterState state, Task task) {
-        return task.getOnlyNodeId().isEmpty() || state.node(task.getOnlyNodeId())
-                .filter(node -> node.getState() == NodeState.NODE_STATE_READY
-                        && node.getAvailability() == Node.Availability.ACTIVE)
-                .isPresent();
+    private static boolean hasSteadyTask(ClusterState state, Service service) {
+        return state.tasksOfService(service.getId()).stream().anyMatch(task -> ObservedTasks.isRunning(state, task)
+                && task.getStatus().getRunningClockMillis() + DEPENDENCY_MARGIN_MILLIS <= state.clockMillis());
     }
 
     /** Checks all rollouts. Call only when no entry is in flight. */
@@ -170,15 +165,21 @@ final class FailureCountInvariant {
         ObservedFailures observed = byRollout.getOrDefault(RolloutKey.of(rollout), new ObservedFailures());
         Set<Integer> explained = new TreeSet<>(observed.possible);
         explained.addAll(observed.timedOut);
-        String context = " in the rollout of " + rollout.getServiceId() + " to " + rollout.getToRevision();
-        assertThat(counted).as("slots counted as failed" + context).containsAll(observed.certain);
-        assertThat(explained).as("slots that may count as failed" + context).containsAll(counted);
+        if (!observed.certain.isEmpty()) {
+            Invariant.FAILURE_COUNT.check(counted.containsAll(observed.certain), "a failure is not counted",
+                    observed.certain, rollout);
+        }
+        if (!counted.isEmpty()) {
+            Invariant.FAILURE_COUNT.check(explained.containsAll(counted), "a slot counts without a failure", explained,
+                    rollout);
+        }
         boolean ratioExceeded =
                 (float) counted.size() / rollout.getSlotsTotal() > rollout.getPolicy().getMaxFailureRatio();
         boolean stopsOnFailure = rollout.getPolicy().getFailureAction() != UpdateConfig.FailureAction.CONTINUE;
-        assertThat(ratioExceeded && stopsOnFailure && RolloutStates.isInProgress(rollout) && !observed.policyChanged)
-                .as("continues although " + counted + " of " + rollout.getSlotsTotal() + " failed" + context)
-                .isFalse();
+        if (ratioExceeded && stopsOnFailure && !observed.policyChanged) {
+            Invariant.FAILURE_ACTION.check(!ObservedRollouts.isInProgress(rollout),
+                    "a rollout continues beyond its failure ratio", rollout);
+        }
     }
 
     private static Set<Integer> failedSlots(Rollout rollout) {

@@ -1,14 +1,12 @@
 package dev.mure.manager.simulator;
 
-import static dev.mure.manager.simulator.TeamOracle.check;
-
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.simulator.TeamOracle.Command;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import dev.mure.v1.Transaction;
 import java.util.List;
 import java.util.Optional;
@@ -18,24 +16,38 @@ final class HarmOracle {
 
     /** True while an automatic rollback must leave the database alone. */
     private boolean databaseStays;
+    /** True if a task of the database has failed since the last deployment began, or those that it superseded. */
+    private boolean databaseFailed;
+    private long versionBeforeDeployment;
     /** The warnings of the stack's last rollback, if the team requested that while the database ran. */
     private Optional<List<String>> rollbackWarnings = Optional.empty();
 
     /** @param warnings those of the command */
     void onApplied(ClusterState before, ClusterState after, Transaction transaction, Command command,
             List<String> warnings) {
+        if (command == Command.DEPLOYMENT && !ObservedRollouts.isAnyStackChanging(before)) {
+            databaseFailed = false;
+            versionBeforeDeployment = SimulatedSite.databaseVersion(before);
+        }
+        for (Task task : after.tasksOfService(after.serviceByName(SimulatedSite.DB).orElseThrow().getId())) {
+            databaseFailed |= TaskStates.isDesired(task) && TaskStates.hasFailed(task);
+        }
         checkDatabase(before, after, command, warnings);
         if (isProtected(before) && command == Command.DEPLOYMENT) {
-            check(mention(warnings, "loses its protection"), "a deployment ends a protection silently", warnings);
+            Invariant.PROTECTION_STAYS.check(mention(warnings, "loses its protection"),
+                    "a deployment ends a protection silently", warnings);
         }
         if (isProtected(before) && !isProtected(after)) {
             boolean deployed = SimulatedSite.deployment(after).getState() == RolloutState.ROLLOUT_STATE_UPDATING
                     && !SimulatedSite.deployment(after).hasDeployScope()
                     && !SimulatedSite.deployment(after).equals(SimulatedSite.deployment(before));
-            check(deployed || command == Command.OTHER, "a rollback or a deployer ends a protection", command);
-            check(deployed || mention(warnings, "loses its protection"), "an update ends a protection silently",
+            Invariant.PROTECTION_STAYS.check(deployed || command == Command.OTHER,
+                    "a rollback or a deployer ends a protection", command);
+            Invariant.PROTECTION_STAYS.check(deployed || mention(warnings, "loses its protection"),
+                    "an update ends a protection silently",
                     warnings);
-            check(transaction.toString().contains("protection.removed"), "a protection ends without an event", command);
+            Invariant.PROTECTION_STAYS.check(transaction.toString().contains("protection.removed"),
+                    "a protection ends without an event", command);
         }
     }
 
@@ -44,16 +56,22 @@ final class HarmOracle {
         if (TeamOracle.startsStackRollback(before, after, command)) {
             boolean runs = before.tasksOfService(was.getId()).stream()
                     .anyMatch(task -> task.getRevision() == was.getRevision() && TaskStates.isRunning(task));
-            boolean failed = SimulatedSite.deployment(after).getFailedService().equals(SimulatedSite.DB)
-                    || before.rollout(was.getId()).filter(RolloutStates::isPaused).isPresent();
-            databaseStays = command == Command.NONE && runs && !failed;
+            databaseStays = command == Command.NONE && runs && !databaseFailed;
             rollbackWarnings = Optional.of(warnings).filter(_ -> command != Command.NONE && runs);
         }
-        boolean downgraded = SimulatedSite.databaseVersion(after) < SimulatedSite.databaseVersion(before);
-        if (downgraded && !SimulatedSite.deployment(after).equals(SimulatedSite.deployment(before))) {
-            check(!databaseStays, "rule 5: the database is downgraded", SimulatedSite.databaseVersion(after));
-            rollbackWarnings.ifPresent(lines -> check(mention(lines, "may not read the data"),
-                    "rule 5: the database is downgraded without a warning", lines));
+        if (SimulatedSite.deployment(after).equals(SimulatedSite.deployment(before))) {
+            return;
+        }
+        long version = SimulatedSite.databaseVersion(before);
+        boolean downgraded = SimulatedSite.databaseVersion(after) < version;
+        if (databaseStays && (downgraded || (version > versionBeforeDeployment
+                && ObservedRollouts.isRollback(SimulatedSite.deployment(after))))) {
+            Invariant.UPGRADE_STAYS.check(!downgraded, "the database is downgraded", version);
+        }
+        if (downgraded) {
+            rollbackWarnings
+                    .ifPresent(lines -> Invariant.DOWNGRADE_WARNED.check(mention(lines, "may not read the data"),
+                            "the database is downgraded without a warning", lines));
         }
     }
 

@@ -1,14 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.node.AgentCompatibility;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -38,10 +29,11 @@ import java.util.TreeSet;
 final class Invariants {
 
     private final Trace trace;
-    private final SimulatedVolumes volumes;
+    private final DataLocalityInvariant volumes = new DataLocalityInvariant();
     private final DisruptionBudgetInvariant budget = new DisruptionBudgetInvariant();
     private final FailureCountInvariant failures = new FailureCountInvariant();
     private final RolloutInvariants rollouts = new RolloutInvariants(failures);
+    private final FirstBatchInvariant firstBatch = new FirstBatchInvariant();
     private final RejectionInvariant rejections = new RejectionInvariant();
     private final EvidenceInvariant evidence = new EvidenceInvariant();
     private final Set<Transaction> userTransactions = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -50,9 +42,8 @@ final class Invariants {
     /** Tasks that were started alongside the task that they replace (start-first). */
     private final Set<String> startFirstTasks = new HashSet<>();
 
-    Invariants(Trace trace, SimulatedVolumes volumes) {
+    Invariants(Trace trace) {
         this.trace = trace;
-        this.volumes = volumes;
     }
 
     RejectionInvariant rejections() {
@@ -101,6 +92,7 @@ final class Invariants {
         }
         services.forEach(id -> rollouts.check(before, after, id, byUser));
         services.forEach(id -> rejections.check(before, after, id, byUser));
+        firstBatch.onApplied(after);
         evidence.onApplied(before, after, byUser);
         if (!byUser) {
             SimulatedShares.check(before, after);
@@ -148,17 +140,14 @@ final class Invariants {
     // ---- tasks
 
     /**
-     * I11: desired and observed states only move forward, a terminal state is final, and a task never changes its node.
+     * Desired and observed states only move forward, a terminal state is final, and a task never changes its node.
      */
     private static void checkMonotonic(Task old, Task task) {
         boolean forward = task.getDesired().getState().getNumber() >= old.getDesired().getState().getNumber()
                 && task.getStatus().getState().getNumber() >= old.getStatus().getState().getNumber()
                 && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
-        if (!forward) {
-            assertThat(Trace.task(task)).as("a task's state regresses or its node changes")
-                    .isEqualTo(Trace.task(old));
-        }
+        Invariant.TASK_STATES_ADVANCE.check(forward, "a state regresses or the node changes", old, task);
     }
 
     /**
@@ -172,11 +161,11 @@ final class Invariants {
         if (!justStarted || task.getServiceId().isEmpty()) {
             return;
         }
-        Slot slot = slotOf(after, task);
+        ObservedSlot slot = slotOf(after, task);
         List<Task> blocking = slot.otherTasks(task)
                 .stream()
-                .filter(other -> !EffectiveTaskState.isReleased(after, other)
-                        || EffectiveTaskState.holdsSlot(after, other))
+                .filter(other -> !ObservedTasks.isReleased(after, other)
+                        || ObservedTasks.holdsSlot(after, other))
                 .filter(other -> other.getDesired().getState() != TaskState.TASK_STATE_READY)
                 .filter(other -> TaskStates.isDesired(other)
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
@@ -186,15 +175,13 @@ final class Invariants {
             return;
         }
         // A later plan in the same transaction may have stopped the serving task for a move.
-        if (blocking.size() == 1 && (EffectiveTaskState.mayBeRunning(after, blocking.getFirst())
-                || (SimulatedMoves.stopping(after, blocking.getFirst()).isPresent()
+        if (blocking.size() == 1 && (ObservedTasks.mayBeRunning(after, blocking.getFirst())
+                || (ObservedVolumes.moveThatStops(after, blocking.getFirst()).isPresent()
                         && before.task(blocking.getFirst().getId()).filter(TaskStates::isDesired).isPresent()))) {
             startFirstTasks.add(task.getId());
             rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
-            assertThat(blocking.stream().map(Trace::task))
-                    .as("tasks running alongside the started " + Trace.task(task))
-                    .isEmpty();
+            Invariant.ONE_TASK_PER_SLOT.check(blocking.isEmpty(), "a task starts alongside others", task, blocking);
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
         if (job.isPresent()) {
@@ -202,9 +189,12 @@ final class Invariants {
         } else {
             rollouts.checkStart(before, after, task);
         }
-        if (task.getRestart().getNotBeforeClockMillis() > after.clockMillis()
-                && !new MoveFence(after).wasRestoredSinceFailure(task)) {
-            assertThat(task).as("started before its restart delay is over").isNull();
+        if (task.getRestart().getNotBeforeClockMillis() > 0) {
+            boolean restored = after.task(task.getPredecessorId()).filter(failed -> TaskStates.isTerminal(failed)
+                    && ObservedVolumes.wasRestoredSince(after, task, failed.getStatus().getClockMillis())).isPresent();
+            Invariant.RESTART_POLICY.check(
+                    task.getRestart().getNotBeforeClockMillis() <= after.clockMillis() || restored,
+                    "a task starts before its delay has passed", task);
         }
     }
 
@@ -216,11 +206,11 @@ final class Invariants {
     }
 
     /**
-     * I13: an active task is never stopped without a reason, and the slots taken out of service must fit the disruption
+     * An active task is never stopped without a reason, and the slots taken out of service must fit the disruption
      * budget.
      */
     private void checkStopReason(ClusterState before, ClusterState after, Task old, Task task) {
-        if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build())
+        if (!ObservedTasks.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build())
                 || TaskStates.isDesired(task)) {
             return;
         }
@@ -229,48 +219,51 @@ final class Invariants {
             return;
         }
         // A move ignores the budget. It stops a job only if a forced restore had taken that job for lost.
-        Optional<VolumeMove> move = SimulatedMoves.stopping(after, task);
+        Optional<VolumeMove> move = ObservedVolumes.moveThatStops(after, task);
         if (move.isPresent() && (service.hasJob()
                 ? move.get().getRestore().getForce()
                 : !slotOf(after, task).desiredTasks().isEmpty())) {
             return;
         }
-        if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
-            assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
-                    .as("only scaling down stops the running job " + Trace.task(task))
-                    .isTrue();
+        if (service.hasJob() && !ObservedTasks.needsNewerAgent(after, old)) {
+            Invariant.STOP_HAS_REASON.check(
+                    service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE,
+                    "a running job stops without a scale-down", task);
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
             rollouts.checkRemoval(after, service, task);
             return;
         }
-        Slot slot = slotOf(after, task);
+        ObservedSlot slot = slotOf(after, task);
         List<Task> remaining =
-                slot.desiredTasks().stream().filter(other -> EffectiveTaskState.holdsSlot(after, other)).toList();
+                slot.desiredTasks().stream().filter(other -> ObservedTasks.holdsSlot(after, other)).toList();
         boolean served = remaining.stream().anyMatch(TaskStates::isRunning);
-        boolean redundant = remaining.stream().anyMatch(other -> EffectiveTaskState.mayBeRunning(after, other)
+        boolean redundant = remaining.stream().anyMatch(other -> ObservedTasks.mayBeRunning(after, other)
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         boolean wasWaiting = !TaskStates.hasStarted(task)
                 && after.task(old.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
         if (wasWaiting && !redundant) {
             // It served nothing, so its successor need not be prepared.
-            assertThat(remaining).as("successor of " + Trace.task(task)).isNotEmpty();
-            assertThat(!current.isUpToDate(task) || Eviction.isDue(after, old))
-                    .as("reason to cancel " + Trace.task(task)).isTrue();
+            Invariant.STOP_HAS_REASON.check(!remaining.isEmpty(), "a cancelled task has no successor", task);
+            Invariant.STOP_HAS_REASON.check(!current.isUpToDate(task) || ObservedTasks.mustLeaveNode(after, old),
+                    "a waiting task is cancelled", task);
         } else if (!redundant) {
-            assertThat(remaining).as("successor of " + Trace.task(task))
-                    .anyMatch(other -> TaskStates.isRunning(other)
-                            || SimulatedVolumes.isWaitingForDataNode(after, other, task)
+            boolean prepared =
+                    remaining.stream().anyMatch(other -> DataLocalityInvariant.isWaitingForDataNode(after, other, task)
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
+            Invariant.SUCCESSOR_PREPARED.check(prepared, "a task stops too early", task, remaining);
             // Evaluates the old task, because a task counts as unsupported by an older agent only while it is desired.
-            boolean evicted = Eviction.isDue(after, old);
+            boolean evicted = ObservedTasks.mustLeaveNode(after, old);
             boolean replaced = !current.isUpToDate(task) && remaining.stream()
                     .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
-            assertThat(evicted || replaced).as("reason to stop " + Trace.task(task)).isTrue();
+            Invariant.STOP_HAS_REASON.check(evicted || replaced, "a task is neither evicted nor replaced", task);
             if (!evicted || replaced) {
                 rollouts.checkReplacement(before, after, service, task, served);
+            }
+            if (!evicted && TaskStates.isRunning(task)) {
+                firstBatch.onReplaced(after, task, served);
             }
         }
         if (TaskStates.isRunning(task) && !served) {
@@ -279,16 +272,15 @@ final class Invariants {
     }
 
     private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {
-        boolean retainedForData = EffectiveTaskState.isLost(before, old) && PersistentData.isUsedBy(before, old)
+        boolean retainedForData = ObservedTasks.isLost(before, old) && PersistentData.isUsedBy(before, old)
                 && after.node(old.getNodeId()).isPresent();
-        assertThat(!retainedForData
-                && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
-                .as("deletes a task that may be running: " + Trace.task(old))
-                .isTrue();
+        Invariant.LIVE_TASK_RETAINED.check(!retainedForData
+                && (ObservedTasks.isReleased(before, old) || ObservedTasks.isReleased(after, old)),
+                "a task that may be running is deleted", old);
     }
 
-    static Slot slotOf(ClusterState state, Task task) {
-        return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
+    static ObservedSlot slotOf(ClusterState state, Task task) {
+        return ObservedSlot.of(state, task.getServiceId(), task.getSlot());
     }
 
     // ---- revisions
@@ -302,54 +294,55 @@ final class Invariants {
             return;
         }
         Service service = after.service(revision.getServiceId()).orElseThrow();
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         // A scheduled job's next run may begin in the same step, and prune the tasks of the last one.
-        CurrentSpec earlier = new CurrentSpec(before, before.service(service.getId()).orElseThrow());
-        List<Slot> slots = Slot.existingOf(after, service.getId());
-        assertThat(slots).as("slots of the stable revision").isNotEmpty();
-        assertThat(service.getRevision()).isEqualTo(revision.getNumber());
+        ObservedRelease earlier = new ObservedRelease(before, before.service(service.getId()).orElseThrow());
+        List<ObservedSlot> slots = ObservedSlot.existingOf(after, service.getId());
+        Invariant.STABLE_HAS_RUN.check(!slots.isEmpty(), "the revision has no slots", revision);
+        Invariant.STABLE_HAS_RUN.check(service.getRevision() == revision.getNumber(), "the revision is not current",
+                revision);
         if (service.hasReplicated()) {
-            assertThat(slots).hasSize(service.getReplicated().getReplicas());
+            Invariant.STABLE_HAS_RUN.check(slots.size() == service.getReplicated().getReplicas(),
+                    "the slots differ from the replicas", revision);
         }
-        for (Slot slot : slots) {
+        for (ObservedSlot slot : slots) {
             List<Task> tasks = new ArrayList<>(slot.tasks());
-            Slot.of(before, slot.id()).tasks().stream()
-                    .filter(task -> after.task(task.getId()).isEmpty() && EffectiveTaskState.hasSucceeded(before, task))
+            ObservedSlot.of(before, service.getId(), slot.number()).tasks().stream()
+                    .filter(task -> after.task(task.getId()).isEmpty() && ObservedTasks.hasSucceeded(before, task))
                     .forEach(tasks::add);
-            assertThat(tasks).as("tasks in slot " + slot.number() + " of a stable revision")
-                    .filteredOn(task -> current.isUpToDate(task) || earlier.isInCurrentRun(task))
-                    .anyMatch(task -> EffectiveTaskState.hasSucceeded(after, task)
-                            || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)
-                                    // A node drain may take the task out of service in the same step.
-                                    || before.task(task.getId())
-                                            .filter(old -> EffectiveTaskState.holdsSlot(before, old))
-                                            .isPresent())));
+            // A node drain may take the task out of service in the same step.
+            boolean ran = tasks.stream().filter(task -> current.isUpToDate(task) || earlier.isInCurrentRun(task))
+                    .anyMatch(task -> ObservedTasks.hasSucceeded(after, task) || ObservedTasks.isServing(after, task)
+                            || (TaskStates.isRunning(task) && before.task(task.getId())
+                                    .filter(old -> ObservedTasks.holdsSlot(before, old)).isPresent()));
+            Invariant.STABLE_HAS_RUN.check(ran, "a slot does not run the revision", tasks);
         }
     }
 
-    private static void checkRevisionRemoval(ClusterState before, ClusterState after, String serviceId,
-            long number) {
-        boolean serviceRemoved = after.service(serviceId).filter(service -> !service.getRemoved()).isEmpty();
-        boolean hasNewerStable = after.revisionsOf(serviceId)
-                .stream()
-                .anyMatch(other -> other.getStable() && other.getNumber() > number);
-        boolean stable = before.revision(serviceId, number).filter(Revision::getStable).isPresent();
-        assertThat(serviceRemoved || hasNewerStable || !stable)
-                .as("prunes revision " + number + ", the newest stable one").isTrue();
+    private static void checkRevisionRemoval(ClusterState before, ClusterState after, String serviceId, long number) {
+        if (after.service(serviceId).filter(service -> !service.getRemoved()).isEmpty()) {
+            return;
+        }
+        Revision pruned = before.revision(serviceId, number).orElse(Revision.getDefaultInstance());
+        List<Revision> stable = after.revisionsOf(serviceId).stream().filter(Revision::getStable).toList();
+        if (pruned.getStable()) {
+            Invariant.GOOD_RELEASE_RETAINED.check(stable.stream().anyMatch(other -> other.getNumber() > number),
+                    "the newest stable revision is pruned", serviceId, number);
+        }
     }
 
     /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
     static void checkAbortTarget(ClusterState state, Service service) {
-        assertThat(state.currentRevision(service)).as("the rollback target")
-                .hasValueSatisfying(revision -> checkHasRun(state, revision));
+        checkHasRun(state, state.currentRevision(service).orElseThrow());
     }
 
     /** Checks that all slots have run the revision, if perhaps with other versions of its secrets and configs. */
     static void checkHasRun(ClusterState state, Revision target) {
-        assertThat(state.revisionsOf(target.getServiceId())).as("revisions like target " + target.getNumber())
+        boolean hasRun = state.revisionsOf(target.getServiceId()).stream()
                 .anyMatch(revision -> revision.hasStableAt() && FileReference.in(target.getTask())
                         .reduce(revision.getTask(), (task, file) -> file.applyTo(task), (_, task) -> task)
                         .equals(target.getTask()));
+        Invariant.TARGET_HAS_RUN.check(hasRun, "the target never ran in all slots", target);
     }
 
     // ---- periodic checks
@@ -364,8 +357,8 @@ final class Invariants {
      * replacement, and no node exceeds its capacity. Tasks whose node was marked down are exempt.
      */
     void checkContainers(Simulation simulation) {
-        Map<SlotId, String> alive = new HashMap<>();
-        Set<SlotId> slotsWithTwoTasks = new HashSet<>();
+        Map<ObservedSlot.Id, String> alive = new HashMap<>();
+        Set<ObservedSlot.Id> slotsWithTwoTasks = new HashSet<>();
         for (SimulatedAgent agent : simulation.agents()) {
             List<TaskSpec> running = new ArrayList<>();
             Set<NetworkAddress> addresses = new HashSet<>();
@@ -374,15 +367,14 @@ final class Invariants {
                 Task task = container.task;
                 if (container.isAlive() && !exemptTasks.contains(task.getId())) {
                     running.add(container.spec);
-                    task.getAddressesList().forEach(address -> assertThat(addresses.add(address))
-                            .as(address.getAddress() + " of " + task.getId() + " is unique").isTrue());
-                    SlotId slot = new SlotId(task.getServiceId(), task.getSlot());
+                    task.getAddressesList().forEach(address -> Invariant.ADDRESSES.check(addresses.add(address),
+                            "two containers share an address", address, task));
+                    ObservedSlot.Id slot = new ObservedSlot.Id(task.getServiceId(), task.getSlot());
                     String other = alive.put(slot, task.getId());
                     boolean allowed = other == null
                             || ((startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))
                                     && slotsWithTwoTasks.add(slot));
-                    assertThat(allowed).as(task.getId() + " runs alongside " + other + " in slot " + task.getSlot())
-                            .isTrue();
+                    Invariant.ONE_TASK_PER_SLOT.check(allowed, "a process runs alongside another", task, other);
                 }
             }
             CapacityInvariant.check(agent.description(), running);
@@ -390,19 +382,19 @@ final class Invariants {
     }
 
     /**
-     * I20: a slot's volumes and bind mounts on a node are used by one task at a time, even if the node was marked down
+     * A slot's volumes and bind mounts on a node are used by one task at a time, even if the node was marked down
      * in between.
      */
     private void checkExclusiveDataAccess(SimulatedAgent agent) {
-        Map<SlotId, String> alive = new HashMap<>();
+        Map<ObservedSlot.Id, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {
             Task task = container.task;
             if (container.isAlive() && PersistentData.isUsedBy(container.spec)) {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;
-                String other = alive.put(new SlotId(task.getServiceId(), slot), task.getId());
-                assertThat(other == null || startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))
-                        .as(task.getId() + " runs alongside " + other + " on " + agent.nodeId() + ", on the same data")
-                        .isTrue();
+                String other = alive.put(new ObservedSlot.Id(task.getServiceId(), slot), task.getId());
+                Invariant.ONE_WRITER.check(
+                        other == null || startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other),
+                        "two tasks of a slot run on the same data", task, other);
             }
         }
     }

@@ -1,10 +1,6 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RestartPolicy;
@@ -22,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks I25: a job with restart condition none starts at most one process per run in each slot, or on each node if it
+ * Checks that a job with restart condition none starts at most one process per run in each slot, or on each node if it
  * is global. Runs are derived from the users' changes, independently of the planners: every update starts a new run,
  * unless it changes only the placement. Also checks that no run times out early, or gets a task afterwards.
  */
@@ -91,11 +87,13 @@ final class JobRunInvariant {
     }
 
     private void checkCreation(ClusterState after, Task task) {
-        long run = CurrentSpec.run(after, task.getServiceId(), task.getRevision());
+        long run = ObservedRelease.run(after, task.getServiceId(), task.getRevision());
         TimedRun key = new TimedRun(task.getServiceId(), run, task.getScheduledRun());
         firstTaskMillis.putIfAbsent(key, after.clockMillis());
-        assertThat(timedOut.get(task.getServiceId())).as("timed-out run when " + task.getId() + " is created")
-                .isNotEqualTo(key);
+        if (timedOut.containsKey(task.getServiceId())) {
+            Invariant.JOB_TIMEOUT.check(!key.equals(timedOut.get(task.getServiceId())),
+                    "a run gets a task after its timeout", task);
+        }
     }
 
     private void checkTimer(ClusterState after, SetRunTimer set) {
@@ -106,9 +104,10 @@ final class JobRunInvariant {
         }
         TimedRun key = new TimedRun(set.getServiceId(), timer.getRun(), timer.getScheduledRun());
         timedOut.put(set.getServiceId(), key);
-        after.service(set.getServiceId()).ifPresent(job -> assertThat(firstTaskMillis.get(key))
-                .as("creation of the first task of " + key)
-                .isLessThanOrEqualTo(after.clockMillis() - Durations.toMillis(job.getJob().getTimeout())));
+        after.service(set.getServiceId())
+                .ifPresent(job -> Invariant.JOB_TIMEOUT.check(firstTaskMillis.getOrDefault(key,
+                        Long.MAX_VALUE) <= after.clockMillis() - Durations.toMillis(job.getJob().getTimeout()),
+                        "a run times out early", key));
     }
 
     private static boolean differInPlacementOnly(TaskSpec first, TaskSpec second) {
@@ -119,7 +118,7 @@ final class JobRunInvariant {
     private static boolean hasExcessSlots(ClusterState state, String serviceId) {
         return state.service(serviceId)
                 .filter(service -> service.hasJob() && service.hasReplicated()
-                        && Slot.existingOf(state, serviceId).size() > service.getReplicated().getReplicas())
+                        && ObservedSlot.existingOf(state, serviceId).size() > service.getReplicated().getReplicas())
                 .isPresent();
     }
 
@@ -132,9 +131,8 @@ final class JobRunInvariant {
     void onProcessStarted(Task task) {
         WorkItem work = workByTask.get(task.getId());
         if (work != null && !repeatable.contains(work.run)) {
-            assertThat(startedTasks.put(work, task.getId()))
-                    .as("earlier start of " + work.slotKey + " in the run in which " + task.getId() + " starts")
-                    .isNull();
+            Invariant.JOB_RUNS_ONCE.check(startedTasks.put(work, task.getId()) == null,
+                    "a job without restarts starts twice", task);
         }
     }
 }

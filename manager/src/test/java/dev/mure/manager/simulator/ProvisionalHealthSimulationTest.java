@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
@@ -18,44 +16,25 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates updates whose tasks fail and recover after an early pass, while leaders change.
- * {@code -Dmure.sim.provisional=N} sets the number of histories, and {@code -Dmure.seed=N} the seed of the first.
- * {@code -Dmure.sim.seed=N} replays one history with a readable trace.
- */
+/** Simulates updates whose tasks fail and recover after an early pass, while leaders change. */
 @Tag("random")
 @Tag("long")
 @Tag("services")
 class ProvisionalHealthSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.provisional", 20);
-    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
     private static final String SERVICE = "web";
     private static final long NEW_REVISION = 2;
 
     @Test
     void aFailingTaskCostsNoFurtherReplicaAndARecoveryOnlyTime() {
-        Long singleSeed = Long.getLong("mure.sim.seed");
-        if (singleSeed != null) {
-            run(singleSeed, true);
-        } else {
-            LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).forEach(seed -> run(seed, false));
-        }
+        SimulationKind.PROVISIONAL.runner().test();
     }
 
-    private static void run(long seed, boolean traced) {
-        Simulation simulation = Simulation.ofPlainCluster(seed, traced);
-        try {
-            new History(simulation).run();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("-Dmure.sim.seed=" + seed + ": " + e.getMessage(), e);
-        } finally {
-            System.out.print(simulation.traceOutput());
-        }
+    static void run(long seed, boolean traced) {
+        new History(Simulation.ofPlainCluster(seed, traced)).run();
     }
 
     private record History(Simulation simulation) {
@@ -83,8 +62,10 @@ class ProvisionalHealthSimulationTest {
             }
             advanceAndCheck(600_000);
 
-            assertThat(rolloutState(simulation.log().state())).isEqualTo(
-                    staysBroken ? RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED : RolloutState.ROLLOUT_STATE_COMPLETED);
+            RolloutState expected =
+                    staysBroken ? RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED : RolloutState.ROLLOUT_STATE_COMPLETED;
+            Invariant.CONVERGENCE.check(rolloutState(simulation.log().state()) == expected,
+                    "the rollout does not reach its state", expected);
             simulation.withLeader(SimulatedLeader::checkNothingMissed);
         }
 
@@ -108,8 +89,10 @@ class ProvisionalHealthSimulationTest {
                 ClusterState after = simulation.log().state();
                 if (after.index() > before.index() && isHeld(before)
                         && !Collections.disjoint(failingTasks(before), failingTasks(after))) {
-                    assertThat(oldTasks(after)).as("old tasks").containsAll(oldTasks(before));
-                    assertThat(rolloutState(after)).isNotEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+                    Invariant.FAILING_CHECK_HOLDS.check(oldTasks(after).containsAll(oldTasks(before)),
+                            "an old task stops", oldTasks(before), oldTasks(after));
+                    Invariant.FAILING_CHECK_HOLDS.check(rolloutState(after) != RolloutState.ROLLOUT_STATE_COMPLETED,
+                            "the update completes", failingTasks(after));
                 }
             }
         }

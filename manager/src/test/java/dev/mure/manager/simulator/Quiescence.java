@@ -1,16 +1,7 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -29,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks I9 and I15: some time after the last fault the cluster has converged to the desired state, and every rollout
+ * Checks that some time after the last fault the cluster has converged to the desired state, and every rollout
  * has finished or paused with a reason.
  */
 final class Quiescence {
@@ -48,11 +39,12 @@ final class Quiescence {
     }
 
     void check() {
-        assertThat(problems()).as("long after the last fault").isEmpty();
+        List<String> problems = problems();
+        Invariant.CONVERGENCE.check(problems.isEmpty(), "problems remain long after the last fault", problems);
     }
 
     private List<String> problems() {
-        return simulation.plannerBug().isActive() ? problemsOfTasks() : allProblems();
+        return simulation.plannerOutage().isActive() ? problemsOfTasks() : allProblems();
     }
 
     /** Whichever planner is skipped, services run their tasks and finish their updates, and nothing else runs. */
@@ -74,15 +66,16 @@ final class Quiescence {
         for (Service service : state.services()) {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
-                    .allMatch(task -> EffectiveTaskState.isLost(state, task)
+                    .allMatch(task -> ObservedTasks.isLost(state, task)
                             && PersistentData.isUsedBy(state, task))) {
                 continue; // Its task may still be running on its data, on the node that stays down.
             }
+            ObservedRelease current = new ObservedRelease(state, service);
             if (service.getRemoved()) {
                 problems.add("service " + service.getId() + " is still being removed");
-            } else if (ScheduledRuns.isIdle(service)) {
+            } else if (current.isIdle()) {
                 simulation.schedules().inspectIdle(state, service, problems);
-            } else if (ScheduledRuns.blockingTask(state, service).isPresent()) {
+            } else if (current.awaitsEarlierRun()) {
                 simulation.trace().log(() -> "job " + service.getId() + " waits for a node that stays down");
             } else if (service.hasJob()) {
                 SimulatedJobs.inspect(state, service, problems);
@@ -101,8 +94,8 @@ final class Quiescence {
     }
 
     private void inspect(ClusterState state, Service service, List<String> problems) {
-        CurrentSpec current = new CurrentSpec(state, service);
-        List<Slot> slots = Slot.existingOf(state, service.getId());
+        ObservedRelease current = new ObservedRelease(state, service);
+        List<ObservedSlot> slots = ObservedSlot.existingOf(state, service.getId());
         if (service.hasReplicated() && slots.size() != service.getReplicated().getReplicas()) {
             problems.add(service.getId() + " has " + slots.size() + " slots");
         }
@@ -110,20 +103,23 @@ final class Quiescence {
             inspectGlobalSlots(state, service, slots, problems);
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
-        MoveFence fence = new MoveFence(state);
         // A move that is left waits for a target that stays down. So do its slots, and an update of their service.
-        List<Slot> fenced =
-                slots.stream().filter(slot -> slot.desiredTasks().stream().anyMatch(fence::holdsBack)).toList();
-        boolean updateWaits = !fenced.isEmpty() && rollout.filter(RolloutStates::isInProgress).isPresent();
-        rollout.filter(update -> RolloutStates.isInProgress(update) && !updateWaits)
+        List<ObservedSlot> fenced =
+                slots.stream().filter(
+                        slot -> slot.desiredTasks().stream().anyMatch(task -> ObservedVolumes.awaitsMove(state, task)))
+                        .toList();
+        boolean updateWaits = !fenced.isEmpty() && rollout.filter(ObservedRollouts::isInProgress).isPresent();
+        rollout.filter(update -> ObservedRollouts.isInProgress(update) && !updateWaits)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
-        boolean mayBeOutdated = rollout.filter(RolloutStates::isPaused).isPresent();
-        for (Slot slot : slots) {
+        boolean mayBeOutdated = rollout.filter(ObservedRollouts::isPaused).isPresent();
+        for (ObservedSlot slot : slots) {
             String pinnedNode = slot.tasks().getLast().getOnlyNodeId();
-            if (!updateWaits && !fenced.contains(slot) && (pinnedNode.isEmpty() || isUsable(state, pinnedNode))) {
+            if (!updateWaits && !fenced.contains(slot)
+                    && (pinnedNode.isEmpty() || ObservedTasks.acceptsTasks(state, pinnedNode))) {
                 inspect(state, service, current, slot, mayBeOutdated, problems);
             }
-            if (!isExplained(state, slot)) {
+            // Explaining is slow, and one problem is enough.
+            if (problems.isEmpty() && !isExplained(state, slot)) {
                 problems.add(service.getId() + "." + slot.number() + " is not running, and has no explanation");
             }
         }
@@ -133,10 +129,10 @@ final class Quiescence {
      * True if the slot is running or done, or if its explanation has both a reason and a remedy. This must hold after
      * any history.
      */
-    private boolean isExplained(ClusterState state, Slot slot) {
-        boolean running = slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+    private boolean isExplained(ClusterState state, ObservedSlot slot) {
+        boolean running = slot.desiredTasks().stream().anyMatch(task -> ObservedTasks.isRunning(state, task));
         boolean done = slot.desiredTasks().isEmpty()
-                && slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task)).isPresent();
+                && slot.lastDesired().filter(task -> ObservedTasks.hasSucceeded(state, task)).isPresent();
         List<Explanation> explanations = running || done
                 ? List.of()
                 : new Explanations(state, simulation.log().state().clockMillis() + EXPLANATION_DELAY_MILLIS,
@@ -147,7 +143,7 @@ final class Quiescence {
     }
 
     /** Checks that a global service has one slot on each eligible node, and none on nodes that it has to leave. */
-    private static void inspectGlobalSlots(ClusterState state, Service service, List<Slot> slots,
+    private static void inspectGlobalSlots(ClusterState state, Service service, List<ObservedSlot> slots,
             List<String> problems) {
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
         List<String> nodes = slots.stream().map(slot -> slot.tasks().getLast().getOnlyNodeId()).toList();
@@ -157,7 +153,7 @@ final class Quiescence {
         for (Node node : state.nodes()) {
             boolean hasSlot = nodes.contains(node.getId());
             boolean eligible = CapacityInvariant.meetsConstraints(spec, node);
-            if (!hasSlot && eligible && isUsable(state, node.getId())) {
+            if (!hasSlot && eligible && ObservedTasks.acceptsTasks(state, node.getId())) {
                 problems.add(service.getId() + " is missing on " + node.getId());
             }
             // Global tasks leave last. The other tasks' own checks decide whether those may still be there.
@@ -171,18 +167,12 @@ final class Quiescence {
         }
     }
 
-    private static boolean isUsable(ClusterState state, String node) {
-        return state.node(node)
-                .filter(candidate -> candidate.getState() == NodeState.NODE_STATE_READY
-                        && candidate.getAvailability() == Node.Availability.ACTIVE)
-                .isPresent();
-    }
-
-    private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOutdated,
+    private void inspect(ClusterState state, Service service, ObservedRelease current, ObservedSlot slot,
+            boolean mayBeOutdated,
             List<String> problems) {
         // A lost task with local data resumes when its node returns; a replacement may be waiting alongside it.
         List<Task> desired =
-                slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
+                slot.desiredTasks().stream().filter(task -> !ObservedTasks.isLost(state, task)).toList();
         if (desired.isEmpty() && !slot.desiredTasks().isEmpty()) {
             return;
         }
@@ -192,10 +182,11 @@ final class Quiescence {
         // A task stays pending if no node can run it, even alongside the task that it replaces.
         boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
         // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
-        boolean evictionDue = service.hasReplicated() && desired.stream().anyMatch(task -> Eviction.isDue(state, task));
+        boolean evictionDue =
+                service.hasReplicated() && desired.stream().anyMatch(task -> ObservedTasks.mustLeaveNode(state, task));
         // A slot that retains its old task for a share stage stays as it is, even on a drained node.
         boolean retainsOldTask = desired.size() == 2 && state.rollout(service.getId())
-                .filter(rollout -> !RolloutStates.remainingShares(rollout).isEmpty()).isPresent();
+                .filter(rollout -> ObservedRollouts.hasSharesAhead(rollout)).isPresent();
         if (desired.size() > 1 && allLongRunning && !retainsOldTask
                 && !(evictionDue && (service.hasMaxUnavailable() || unschedulable))) {
             problems.add(name + " is held twice");
@@ -207,7 +198,7 @@ final class Quiescence {
         }
         if (!noDesiredTask && allLongRunning && !(unschedulable && desired.size() == 1)
                 && desired.stream()
-                        .noneMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task)
+                        .noneMatch(task -> ObservedTasks.mayBeRunning(state, task) && TaskStates.isRunning(task)
                                 && hasLiveContainer(task))) {
             problems.add(name + " does not run");
         }
@@ -230,7 +221,7 @@ final class Quiescence {
     }
 
     private static boolean isUnschedulable(ClusterState state, Task task) {
-        return TaskStates.isDesired(task) && EffectiveTaskState.isUnassigned(task)
+        return TaskStates.isDesired(task) && ObservedTasks.isUnassigned(task)
                 && !CapacityInvariant.isSchedulable(state, task);
     }
 

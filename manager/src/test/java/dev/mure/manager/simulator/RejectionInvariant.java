@@ -1,10 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.judging.Verdicts;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
@@ -15,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks I27: no rollback goes to a rejected revision by default, except a manual one that undoes a manual one. Derives
+ * Checks that no rollback goes to a rejected revision by default, except a manual one that undoes a manual one. Derives
  * the rejections from the history, not from the marks in the state.
  */
 final class RejectionInvariant {
@@ -43,19 +38,22 @@ final class RejectionInvariant {
         Rollout previous = before.rollout(serviceId).orElseGet(Rollout::getDefaultInstance);
         RevisionId target = new RevisionId(serviceId, rollout.getToRevision());
         boolean sameTarget = previous.getToRevision() == rollout.getToRevision();
-        if (RolloutStates.isRollback(rollout)) {
-            if (sameTarget && RolloutStates.isRollback(previous)) {
+        if (ObservedRollouts.isRollback(rollout)) {
+            if (sameTarget && ObservedRollouts.isRollback(previous)) {
                 return;
             }
             boolean manualDefault = defaultRollbacks.remove(RollbackId.of(rollout))
                     && undoable.getOrDefault(serviceId, 0L) != target.number();
             if (!byUser || manualDefault || rollout.getMessage().startsWith("update aborted")) {
-                assertThat(rejected).as("rejected revisions at: " + rollout.getMessage()).doesNotContain(target);
+                if (!rejected.isEmpty()) {
+                    Invariant.TARGET_NOT_BAD.check(!rejected.contains(target),
+                            "a rollback returns to a rejected revision", rollout);
+                }
             }
             recordRollback(before, rollout);
-        } else if (Verdicts.isFailing(rollout.getVerdict())) {
+        } else if (ObservedRollouts.isJudgedBad(rollout)) {
             rejected.add(target);
-        } else if (byUser && sameTarget && Verdicts.isFailing(previous.getVerdict())) {
+        } else if (byUser && sameTarget && ObservedRollouts.isJudgedBad(previous)) {
             forgive(after, target);
         }
     }
@@ -78,7 +76,7 @@ final class RejectionInvariant {
     private void forgive(ClusterState state, RevisionId deployed) {
         state.revision(deployed.serviceId(), deployed.number())
                 .ifPresent(release -> state.revisionsOf(deployed.serviceId()).stream()
-                        .filter(revision -> CurrentSpec.equal(revision, release))
+                        .filter(revision -> ObservedRelease.areIdentical(revision, release))
                         .forEach(revision -> rejected
                                 .remove(new RevisionId(deployed.serviceId(), revision.getNumber()))));
     }

@@ -1,8 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static dev.mure.manager.simulator.TeamOracle.check;
-
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.simulator.TeamOracle.Command;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -29,22 +26,24 @@ final class ReleaseOracle {
 
     /** The monitor time, with a margin. */
     private static final long MONITOR_MILLIS = 15_000;
-    /** At the highest rate, more than the requests of a minute and a half. */
-    private static final int SUCCESSES_TO_RECOVER = 200;
+    /** A minute of good responses clears a failure. The rest is a margin. */
+    private static final long RECOVERY_MILLIS = 90_000;
+    /** The time between two requests at the lowest rate. */
+    private static final long MAX_REQUEST_GAP_MILLIS = 2_000;
 
     /** The team's knowledge of one release. */
     private static final class Build {
         boolean ranForMonitorTime;
         boolean rolledBack;
         boolean seenToFail;
-        /** The number of good responses that must follow before earlier errors no longer matter. */
-        int doubt;
+        /** The time for which good responses must follow before earlier errors no longer matter. */
+        long doubtMillis;
         long firstCurrentIndex = Long.MAX_VALUE;
         long lastCurrentIndex;
         final Set<Long> contents = new HashSet<>();
 
         boolean isGood() {
-            return ranForMonitorTime && doubt == 0 && !isBad();
+            return ranForMonitorTime && doubtMillis == 0 && !isBad();
         }
 
         boolean isBad() {
@@ -53,7 +52,7 @@ final class ReleaseOracle {
     }
 
     /** The state that an update of only the content has found. */
-    private record BeforeContentUpdate(long content, boolean settled, int doubt, boolean seenToFail) {}
+    private record BeforeContentUpdate(long content, boolean settled, long doubtMillis, boolean seenToFail) {}
 
     /** The builds that are surely good or bad when a rollback chooses its target. */
     private record Choice(List<String> good, List<String> bad) {}
@@ -69,14 +68,43 @@ final class ReleaseOracle {
     private boolean serviceMayRollBack;
     private boolean stackMayRollBack;
     private long unsettledMillis;
+    private long lastRequestMillis;
+    private String namedTarget = "";
+    private String namedStackTarget = "";
+    /** The build that the service's last change has left, if that was a rollback by hand. */
+    private String undoTarget = "";
 
     ReleaseOracle(Simulation simulation) {
         this.simulation = simulation;
     }
 
-    void onRequest(SimulatedSite.Request request) {
+    /** @param works true if only an outage of the database can fail the request, which is not the release's fault */
+    void onRequest(SimulatedSite.Request request, boolean works) {
         Build build = build(request.release().build());
-        build.doubt = request.failed() ? SUCCESSES_TO_RECOVER : Math.max(0, build.doubt - 1);
+        if (!works) {
+            build.doubtMillis = RECOVERY_MILLIS;
+        } else if (!request.failed()) {
+            long servedMillis = Math.min(MAX_REQUEST_GAP_MILLIS, request.atMillis() - lastRequestMillis);
+            build.doubtMillis = Math.max(0, build.doubtMillis - servedMillis);
+        }
+        lastRequestMillis = request.atMillis();
+    }
+
+    void expectTarget(String build) {
+        namedTarget = build;
+    }
+
+    boolean isGood(String build) {
+        return build(build).isGood();
+    }
+
+    /** Checks that a good release is pruned only in favor of a later one that is not bad. */
+    void checkRetained(List<String> retained) {
+        for (String good : choice(_ -> true).good()) {
+            boolean covered = retained.stream().map(this::build)
+                    .anyMatch(other -> !other.isBad() && other.lastCurrentIndex >= build(good).lastCurrentIndex);
+            Invariant.GOOD_RELEASE_RETAINED.check(covered, "the last good release is pruned", good, retained);
+        }
     }
 
     void onSeenToFail(String build) {
@@ -124,8 +152,12 @@ final class ReleaseOracle {
         if (!TeamOracle.startsStackRollback(before, after, command)) {
             return;
         }
-        check(stackMayRollBack || command != Command.NONE, "rule 6: the stack rolls itself back twice", command);
+        Invariant.ROLLS_BACK_ONCE.check(stackMayRollBack || command != Command.NONE,
+                "the stack rolls itself back twice", command);
         stackMayRollBack = false;
+        if (command == Command.STACK_ROLLBACK_TO) {
+            namedStackTarget = namedTarget;
+        }
         // The command means a deployment, and whatever has followed it.
         long undone = firstIndexByDeployment.getOrDefault(index, index);
         boolean retried = command == Command.STACK_ROLLBACK
@@ -136,16 +168,18 @@ final class ReleaseOracle {
 
     private void onUpdate(ClusterState state, Revision left, Revision next, Command command) {
         serviceMayRollBack = true;
+        undoTarget = "";
         if (command != Command.SECRET_UPDATE) {
             contentUpdate = Optional.empty();
             rolledOutByRevision.put(next.getNumber(), rolledOut(left));
             build(image(next)).seenToFail |= SimulatedImage.of(image(next)) == SimulatedImage.CRASHES;
             return;
         }
-        check(image(next).equals(image(left)), "rule 1: an update of the secret changes the release", image(next));
+        Invariant.ROTATION_KEEPS_RELEASE.check(image(next).equals(image(left)),
+                "an update of the secret changes the release", image(next));
         Build build = build(image(left));
         contentUpdate = Optional.of(new BeforeContentUpdate(content(state, left), isSettled() && build.isGood(),
-                build.doubt, build.seenToFail));
+                build.doubtMillis, build.seenToFail));
         for (Revision revision : state.revisionsOf(next.getServiceId())) {
             if (content(state, revision) == content(state, next)) {
                 rolledOutByRevision.put(revision.getNumber(), content(state, next));
@@ -158,18 +192,22 @@ final class ReleaseOracle {
         boolean endsUpdate = !byStack && (command == Command.NONE || command == Command.ABORT);
         boolean sameRelease = image(left).equals(image(next));
         long content = content(after, next);
-        check(serviceMayRollBack || byStack || command != Command.NONE, "rule 6: the service rolls itself back twice",
+        Invariant.ROLLS_BACK_ONCE.check(serviceMayRollBack || byStack || command != Command.NONE,
+                "the service rolls itself back twice",
                 image(next));
         if (endsUpdate && contentUpdate.filter(BeforeContentUpdate::settled).isPresent()) {
-            check(sameRelease && content == contentUpdate.get().content(), "rule 4: more than the content is restored",
+            Invariant.ONLY_CONTENT_RESTORED.check(sameRelease && content == contentUpdate.get().content(),
+                    "more than the content is restored",
                     image(next));
         }
         boolean undoesContent = sameRelease && contentUpdate.isPresent() && endsUpdate;
         long rolledOut = rolledOutByRevision.getOrDefault(next.getNumber(), rolledOut(left));
         if (!undoesContent && command != Command.EXACT_ROLLBACK) {
-            check(content >= rolledOut(left), "rule 3: a rollback brings old content back", image(next));
-            check(content == rolledOut(left) || build(image(next)).contents.contains(content),
-                    "rule 3: the content of a deployment outlasts its rollback", image(next));
+            Invariant.ROLLBACK_KEEPS_CONTENT.check(content >= rolledOut(left), "a rollback brings old content back",
+                    image(next));
+            Invariant.ROLLBACK_KEEPS_CONTENT.check(
+                    content == rolledOut(left) || build(image(next)).contents.contains(content),
+                    "the content of a deployment outlasts its rollback", image(next));
             rolledOut = Math.max(rolledOut, rolledOut(left));
         }
         rolledOutByRevision.put(next.getNumber(), rolledOut);
@@ -178,21 +216,18 @@ final class ReleaseOracle {
             contentUpdate.ifPresent(found -> {
                 build(image(next)).seenToFail = found.seenToFail();
                 if (found.settled()) {
-                    build(image(next)).doubt = found.doubt();
+                    build(image(next)).doubtMillis = found.doubtMillis();
                 }
             });
         } else {
-            if (byStack) {
-                stackChoice.ifPresent(choice -> checkTarget(choice, image(next)));
-            } else if (endsUpdate || command == Command.SERVICE_ROLLBACK) {
-                checkTarget(choice(build -> !build.equals(image(left))), image(next));
-            }
+            checkTarget(byStack, command, image(left), image(next));
             build(image(left)).rolledBack = true;
             build(image(left)).ranForMonitorTime = false;
             build(image(next)).rolledBack = false;
         }
         contentUpdate = Optional.empty();
         serviceMayRollBack = false;
+        undoTarget = byStack || endsUpdate ? "" : image(left);
     }
 
     private Choice choice(Predicate<String> eligible) {
@@ -200,12 +235,25 @@ final class ReleaseOracle {
                 builds.keySet().stream().filter(image -> build(image).isBad()).toList());
     }
 
-    private void checkTarget(Choice choice, String target) {
+    private void checkTarget(boolean byStack, Command command, String left, String target) {
+        if (byStack ? stackChoice.isEmpty() : command == Command.SERVICE_ROLLBACK_TO) {
+            String named = byStack ? namedStackTarget : namedTarget;
+            Invariant.NAMED_TARGET.check(target.equals(named), "a rollback misses the release that --to names", target,
+                    named);
+            return;
+        }
+        if (command == Command.EXACT_ROLLBACK && target.equals(undoTarget)) {
+            return; // As in Docker, a second rollback undoes the first.
+        }
+        Choice choice = byStack ? stackChoice.orElseThrow() : choice(build -> !build.equals(left));
+        // Without a good release, a stack still undoes its deployment, whereas a service stays as it is.
+        if (!choice.bad().isEmpty() && !(byStack && choice.good().isEmpty())) {
+            Invariant.TARGET_NOT_BAD.check(!choice.bad().contains(target), "a rollback returns to a bad release",
+                    target, choice);
+        }
         for (String good : choice.good()) {
-            check(!choice.bad().contains(target), "rule 2: a rollback returns to a bad release",
-                    target + " instead of " + good);
-            check(build(good).lastCurrentIndex <= build(target).lastCurrentIndex,
-                    "rule 3: a rollback skips the last good release", good);
+            Invariant.LAST_GOOD_RELEASE.check(build(good).lastCurrentIndex <= build(target).lastCurrentIndex,
+                    "a rollback skips the last good release", good, target);
         }
     }
 
@@ -213,11 +261,11 @@ final class ReleaseOracle {
         List<Task> tasks = state.tasksOfService(web.getId()).stream().filter(TaskStates::isDesired).toList();
         return tasks.size() == web.getReplicated().getReplicas() && tasks.stream().allMatch(TaskStates::isRunning)
                 && state.rollout(web.getId())
-                        .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                        .filter(rollout -> ObservedRollouts.isInProgress(rollout) || ObservedRollouts.isPaused(rollout))
                         .isEmpty();
     }
 
-    private boolean isSettled() {
+    boolean isSettled() {
         return simulation.timeline().now() - unsettledMillis > MONITOR_MILLIS;
     }
 

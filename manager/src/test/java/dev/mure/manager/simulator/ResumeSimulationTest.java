@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
@@ -13,22 +11,15 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates a client that resumes a crashing release whenever it pauses. {@code -Dmure.sim.resumes=N} sets the number
- * of histories, and {@code -Dmure.seed=N} the seed of the first. {@code -Dmure.sim.seed=N} replays one history with a
- * readable trace.
- */
+/** Simulates a client that resumes a crashing release whenever it pauses. */
 @Tag("random")
 @Tag("long")
 @Tag("services")
 class ResumeSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.resumes", 12);
-    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
     private static final String SERVICE = "web";
     private static final int REPLICAS = 8;
     private static final int RESUMES = 8;
@@ -37,23 +28,11 @@ class ResumeSimulationTest {
 
     @Test
     void resumingCostsNoFurtherReplica() {
-        Long singleSeed = Long.getLong("mure.sim.seed");
-        if (singleSeed != null) {
-            run(singleSeed, true);
-        } else {
-            LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).forEach(seed -> run(seed, false));
-        }
+        SimulationKind.RESUMES.runner().test();
     }
 
-    private static void run(long seed, boolean traced) {
-        Simulation simulation = Simulation.ofPlainCluster(seed, traced);
-        try {
-            new ResumingClient(simulation).run();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("-Dmure.sim.seed=" + seed + ": " + e.getMessage(), e);
-        } finally {
-            System.out.print(simulation.traceOutput());
-        }
+    static void run(long seed, boolean traced) {
+        new ResumingClient(Simulation.ofPlainCluster(seed, traced)).run();
     }
 
     private record ResumingClient(Simulation simulation) {
@@ -78,7 +57,8 @@ class ResumeSimulationTest {
                     simulation.advance(3_000);
                 }
                 awaitState(RolloutState.ROLLOUT_STATE_PAUSED);
-                assertThat(oldTasks()).as("old tasks after %d resumes", i + 1).isEqualTo(remaining);
+                Invariant.RESUME_COSTS_NO_REPLICA.check(oldTasks() == remaining, "the number of old tasks changes",
+                        remaining, oldTasks());
             }
             simulation.updateImage(SERVICE, SimulatedImage.GOOD.tagged(2));
             awaitState(RolloutState.ROLLOUT_STATE_COMPLETED);
@@ -109,7 +89,8 @@ class ResumeSimulationTest {
             long deadline = simulation.timeline().now() + 30 * MONITOR_MILLIS;
             do {
                 simulation.advance(50);
-                assertThat(simulation.timeline().now()).as("time until %s", expected).isLessThan(deadline);
+                Invariant.CONVERGENCE.check(simulation.timeline().now() < deadline,
+                        "the rollout does not reach its state", expected);
             } while (simulation.log().state().rollout(SERVICE).orElseThrow().getState() != expected);
         }
 

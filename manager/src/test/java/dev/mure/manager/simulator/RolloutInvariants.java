@@ -1,18 +1,9 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.ShutdownDelay;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.RestartPolicy;
@@ -30,9 +21,13 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Checks the rollout invariants I15 to I18, independently of the planners. */
+/** Checks the rollout invariants, independently of the planners. */
 final class RolloutInvariants {
+
+    private static final long DRAIN_PERIOD_MILLIS = 30_000;
+    private static final long STOP_EXTENSION_MILLIS = 30_000;
 
     private final FailureCountInvariant failures;
 
@@ -82,33 +77,31 @@ final class RolloutInvariants {
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "rollback completed";
             default -> "no such state";
         });
-        assertHolds(sorted, "slots in order, each once", rollout);
-        assertHolds(rollout.getSlotsTotal() > 0, "slots to update", rollout);
-        assertHolds(messageMatches, "the message matches the state", rollout);
-        assertHolds(rollout.hasCompletedAt() == completed, "a completion time only when completed", rollout);
-        assertHolds((rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == RolloutStates.isPaused(rollout),
+        Invariant.ROLLOUT_STATUS.check(sorted, "slots in order, each once", rollout);
+        Invariant.ROLLOUT_STATUS.check(rollout.getSlotsTotal() > 0, "slots to update", rollout);
+        Invariant.ROLLOUT_STATUS.check(messageMatches, "the message matches the state", rollout);
+        Invariant.ROLLOUT_STATUS.check(rollout.hasCompletedAt() == completed, "a completion time only when completed",
+                rollout);
+        Invariant.ROLLOUT_STATUS.check(
+                (rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == ObservedRollouts.isPaused(rollout),
                 "a cause only while it is paused", rollout);
-        assertHolds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.isInProgress(rollout),
+        Invariant.ROLLOUT_STATUS.check(
+                (rollout.getProgressDeadlineClockMillis() > 0) == ObservedRollouts.isInProgress(rollout),
                 "a deadline only while it is in progress", rollout);
-        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(),
+        Invariant.ROLLOUT_STATUS.check(
+                rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(),
                 "a failure pause records the failure",
                 rollout);
     }
 
-    private static void assertHolds(boolean condition, String description, Rollout rollout) {
-        if (!condition) {
-            assertThat(rollout).as(description).isNull();
-        }
-    }
-
     /**
-     * I16, I18: a slot takes a lane only while the rollout is in progress, a lane is free, and the stage allows it. A
+     * A slot takes a lane only while the rollout is in progress, a lane is free, and the stage allows it. A
      * slot is exempt if an earlier, discarded rollout already started its new task alongside the predecessor, because
      * it is only being completed. A new rollout likewise takes over a slot that is between two tasks.
      */
     private static void checkSlotStarts(ClusterState before, ClusterState after, Service service, Rollout previous,
             Rollout rollout) {
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         Set<Integer> inProgress = previous.getSlotsList()
                 .stream()
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
@@ -120,42 +113,40 @@ final class RolloutInvariants {
                 .map(SlotProgress::getSlot)
                 .filter(slot -> !inProgress.contains(slot))
                 .filter(slot -> previous.getToRevision() == rollout.getToRevision()
-                        || !isBetweenTasks(before, new SlotId(service.getId(), slot)))
-                .filter(slot -> Slot.of(before, new SlotId(service.getId(), slot))
+                        || !isBetweenTasks(before, ObservedSlot.of(before, service.getId(), slot)))
+                .filter(slot -> ObservedSlot.of(before, service.getId(), slot)
                         .tasks()
                         .stream()
-                        .noneMatch(task -> current.isUpToDate(task) && EffectiveTaskState.holdsSlot(before, task)
+                        .noneMatch(task -> current.isUpToDate(task) && ObservedTasks.holdsSlot(before, task)
                                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING))
                 .collect(Collectors.toSet());
         if (newlyStarted.isEmpty()) {
             return;
         }
-        assertThat(RolloutStates.isInProgress(rollout))
-                .as("starts " + newlyStarted + " while it is " + rollout.getState())
-                .isTrue();
-        int size = Slot.existingOf(after, rollout.getServiceId()).size();
+        Invariant.REPLACED_IN_TURN.check(ObservedRollouts.isInProgress(rollout),
+                "slots start although the rollout is not in progress", newlyStarted, rollout);
+        int size = ObservedSlot.existingOf(after, rollout.getServiceId()).size();
         UpdateConfig policy = rollout.getPolicy();
         long delay = Durations.toMillis(policy.getDelay());
         long occupied = rollout.getSlotsList()
                 .stream()
                 .filter(slot -> slot.getStartedClockMillis() > 0 && (slot.getSettledClockMillis() == 0
                         || after.clockMillis() < slot.getSettledClockMillis() + delay))
-                .map(slot -> Slot.of(after, new SlotId(rollout.getServiceId(), slot.getSlot())))
-                .filter(slot -> slot.exists() && hasUsableNode(after, slot.tasks().getLast()))
+                .map(slot -> ObservedSlot.of(after, rollout.getServiceId(), slot.getSlot()))
+                .filter(slot -> slot.exists() && ObservedTasks.hasUsableNode(after, slot.tasks().getLast()))
                 .count();
-        assertThat(occupied).as("lanes in use, including those of " + newlyStarted)
-                .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(policy.getParallelism(), size));
+        Invariant.PARALLELISM.check(occupied <= DisruptionBudgetInvariant.lanes(policy.getParallelism(), size),
+                "too many slots are in progress", rollout);
         int startedSlots =
                 (int) rollout.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0).count();
         stageLimit(rollout, size).ifPresent(
-                limit -> assertThat(startedSlots).as("slots started, including " + newlyStarted)
-                        .isLessThanOrEqualTo(limit));
+                limit -> Invariant.STAGE_LIMIT.check(startedSlots <= limit, "slots start beyond the stage", rollout));
     }
 
-    private static boolean isBetweenTasks(ClusterState state, SlotId id) {
-        Slot slot = Slot.of(state, id);
-        return !slot.hasNoStoppingTasks(state)
-                && slot.desiredTasks().stream().noneMatch(task -> EffectiveTaskState.isRunning(state, task));
+    private static boolean isBetweenTasks(ClusterState state, ObservedSlot slot) {
+        return slot.tasks().stream()
+                .anyMatch(task -> !TaskStates.isDesired(task) && !ObservedTasks.isReleased(state, task))
+                && slot.desiredTasks().stream().noneMatch(task -> ObservedTasks.isRunning(state, task));
     }
 
     /** Returns the number of slots that may be started before the rollout has to pause. */
@@ -175,11 +166,11 @@ final class RolloutInvariants {
     }
 
     /**
-     * I16: a slot is marked healthy only when its new task has been running for the policy's minimum time, or has
+     * A slot is marked healthy only when its new task has been running for the policy's minimum time, or has
      * completed.
      */
     private static void checkHealthySlots(ClusterState after, Service service, Rollout previous, Rollout rollout) {
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         long minHealthy = Durations.toMillis(rollout.getPolicy().getMinHealthy());
         for (SlotProgress slot : rollout.getSlotsList()) {
             boolean newlyHealthy = slot.getGood() && previous.getSlotsList()
@@ -187,18 +178,18 @@ final class RolloutInvariants {
                     .noneMatch(other -> other.getSlot() == slot.getSlot() && other.getGood());
             boolean carriedOver = previous.getStartedClockMillis() != rollout.getStartedClockMillis();
             if (newlyHealthy && !carriedOver) {
-                assertThat(Slot.of(after, new SlotId(service.getId(), slot.getSlot())).tasks())
-                        .as("healthy task of slot " + slot.getSlot())
-                        .anyMatch(task -> current.isUpToDate(task) && (task.getStatus()
-                                .getState() == TaskState.TASK_STATE_COMPLETE
-                                || (TaskStates.isRunning(task) && after.clockMillis() >= minHealthy
-                                        + task.getStatus().getRunningClockMillis())));
+                boolean healthy = ObservedSlot.of(after, service.getId(), slot.getSlot()).tasks().stream()
+                        .filter(current::isUpToDate)
+                        .anyMatch(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE || (TaskStates
+                                .isRunning(task)
+                                && after.clockMillis() >= minHealthy + task.getStatus().getRunningClockMillis()));
+                Invariant.MIN_HEALTHY.check(healthy, "a slot counts as healthy too early", slot.getSlot(), rollout);
             }
         }
     }
 
     /**
-     * I17: checks the conditions for completing, pausing and rolling back, and that a rollback is never itself rolled
+     * Checks the conditions for completing, pausing and rolling back, and that a rollback is never itself rolled
      * back.
      */
     private static void checkStateTransition(ClusterState after, Service service, Rollout previous, Rollout rollout) {
@@ -206,53 +197,44 @@ final class RolloutInvariants {
         boolean finished = state == RolloutState.ROLLOUT_STATE_COMPLETED
                 || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
         if (finished && state != previous.getState()) {
-            CurrentSpec current = new CurrentSpec(after, service);
-            for (Slot slot : Slot.existingOf(after, service.getId())) {
+            ObservedRelease current = new ObservedRelease(after, service);
+            for (ObservedSlot slot : ObservedSlot.existingOf(after, service.getId())) {
                 Task representative = slot.desiredTasks().isEmpty()
                         ? slot.lastDesired().orElseThrow()
                         : slot.desiredTasks().getFirst();
-                assertThat(current.isUpToDate(representative) || !hasUsableNode(after, representative))
-                        .as("completed with " + Trace.task(representative))
-                        .isTrue();
+                Invariant.COMPLETED_IS_CURRENT.check(
+                        current.isUpToDate(representative) || !ObservedTasks.hasUsableNode(after, representative),
+                        "a rollout completes with an old task", representative);
             }
         }
-        if (RolloutStates.isPaused(previous) && previous.getToRevision() == service.getRevision()) {
+        if (ObservedRollouts.isPaused(previous) && previous.getToRevision() == service.getRevision()) {
             boolean monitored = previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                     || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
-            assertThat(
-                    monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
-                    .as("advances automatically from " + previous.getMessage() + " to " + rollout.getMessage())
-                    .isTrue();
-            assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout)
-                    && !returnsToItsShareStage(previous, rollout))
-                    .as("advances automatically from " + previous.getMessage())
-                    .isFalse();
+            Invariant.PAUSE_HOLDS.check(
+                    monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()),
+                    "a pause changes by itself", previous, rollout);
+            Invariant.PAUSE_HOLDS.check(
+                    state != RolloutState.ROLLOUT_STATE_UPDATING || returnsToItsShareStage(previous, rollout),
+                    "an update resumes by itself", previous);
         }
         boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
-                && (previous.getToRevision() != rollout.getToRevision() || !RolloutStates.isRollback(previous));
+                && (previous.getToRevision() != rollout.getToRevision() || !ObservedRollouts.isRollback(previous));
         if (startsRollback) {
-            assertThat(after.revision(service.getId(), rollout.getToRevision())).as("target of an automatic rollback")
-                    .hasValueSatisfying(revision -> Invariants.checkHasRun(after, revision));
-            assertThat(RolloutStates.isRollback(previous)).as("rolls back during a rollback").isFalse();
+            Invariants.checkHasRun(after, after.revision(service.getId(), rollout.getToRevision()).orElseThrow());
+            Invariant.ROLLS_BACK_ONCE.check(!ObservedRollouts.isRollback(previous), "a rollback is rolled back",
+                    rollout);
         }
     }
 
     /** True if a rollout continues only to regain the tasks of the share stage at which it was paused. */
     private static boolean returnsToItsShareStage(Rollout previous, Rollout rollout) {
         return previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
-                && !RolloutStates.remainingShares(previous).isEmpty()
+                && ObservedRollouts.hasSharesAhead(previous)
                 && rollout.getPassedShares() == previous.getPassedShares() && !rollout.getPromoted();
     }
 
-    private static boolean hasUsableNode(ClusterState state, Task task) {
-        return task.getOnlyNodeId().isEmpty() || state.node(task.getOnlyNodeId())
-                .filter(node -> node.getState() == dev.mure.v1.NodeState.NODE_STATE_READY
-                        && node.getAvailability() == Node.Availability.ACTIVE)
-                .isPresent();
-    }
-
     /**
-     * I15: the progress deadline is reset only by progress, by the move of a volume, by a task that runs on probation,
+     * The progress deadline is reset only by progress, by the move of a volume, by a task that runs on probation,
      * by the wait for an old task, or when a canary wait or share stage ends.
      */
     private static void checkDeadlineReset(ClusterState before, ClusterState after, Rollout previous, Rollout rollout) {
@@ -271,36 +253,34 @@ final class RolloutInvariants {
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
         boolean delayedByMove = after.clockMillis() >= previous.getProgressDeadlineClockMillis()
-                && new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
-        long probationLeft = rollout.getSlotsList().stream().filter(SlotProgress::getOnProbation)
+                && after.tasksOfService(rollout.getServiceId()).stream()
+                        .anyMatch(task -> ObservedVolumes.movesOf(after, task).findAny().isPresent());
+        boolean onProbation = rollout.getSlotsList().stream().filter(SlotProgress::getOnProbation)
                 .flatMap(slot -> after.tasksOfSlot(rollout.getServiceId(), slot.getSlot()).stream())
                 .filter(TaskStates::isRunning)
-                .mapToLong(task -> task.getStatus().getRunningClockMillis()
-                        + monitorMillis(rollout.getPolicy()) - after.clockMillis())
-                .max().orElse(0);
+                .anyMatch(task -> after.clockMillis() - task.getStatus().getRunningClockMillis() < ObservedRollouts
+                        .monitorMillis(rollout.getPolicy()));
         boolean waitsForStop =
                 waitsForStop(before, rollout.getServiceId()) || waitsForStop(after, rollout.getServiceId());
-        long waitLeft = Math.max(probationLeft, waitsForStop ? 30_000 : 0);
-        assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove || waitLeft > 0)
-                .as("the deadline moves without progress")
-                .isTrue();
-        UpdateConfig policy = rollout.getPolicy();
-        long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
-                + Math.max(minHealthyMillis(policy),
-                        policy.getSharesCount() > 0 ? monitorMillis(policy) : 0);
-        long limit = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
-        long firstBatchWait = RolloutStates.isRollback(rollout) || Durations.toMillis(policy.getMinHealthy()) > 0
-                ? 0
-                : Math.min(5_000, monitorMillis(policy));
-        assertThat(deadline - after.clockMillis()).as("time until the deadline")
-                .isLessThanOrEqualTo(
-                        limit + Math.max(Math.max(firstBatchWait, waitLeft), Durations.toMillis(policy.getDelay()))
-                                + after.service(rollout.getServiceId()).map(RolloutInvariants::drainMillis).orElse(0L));
+        Invariant.PROGRESS_DEADLINE.check(
+                healthy > healthyBefore || canaryFinished || finished || delayedByMove || onProbation || waitsForStop,
+                "the deadline moves without progress", rollout);
+        Invariant.PROGRESS_DEADLINE.check(
+                deadline - after.clockMillis() <= configuredMillis(after, rollout)
+                        + (waitsForStop ? STOP_EXTENSION_MILLIS : 0),
+                "the deadline is later than the settings explain", rollout);
     }
 
-    /** Services with a domain have a drain period of 30 s by default. */
-    private static long drainMillis(Service service) {
-        return ShutdownDelay.millis(service) + (service.getEndpoint().getDomainsCount() > 0 ? 30_000 : 0);
+    /** Returns the longer of the two deadlines, plus every wait that the service's settings ask for. */
+    private static long configuredMillis(ClusterState state, Rollout rollout) {
+        UpdateConfig policy = rollout.getPolicy();
+        EndpointSpec endpoint = state.service(rollout.getServiceId()).orElseThrow().getEndpoint();
+        // One slot may still be monitored before the next one begins, which is monitored too.
+        return Math.max(ObservedRollouts.progressDeadlineMillis(policy), ObservedRollouts.startDeadlineMillis(policy))
+                + 2 * ObservedRollouts.monitorMillis(policy)
+                + Stream.of(policy.getMinHealthy(), policy.getDelay(), endpoint.getShutdownDelay())
+                        .mapToLong(Durations::toMillis).sum()
+                + (endpoint.getDomainsCount() > 0 ? DRAIN_PERIOD_MILLIS : 0);
     }
 
     /** True if a task has yet to start, while a process of its service or of a removed one is being stopped. */
@@ -310,28 +290,13 @@ final class RolloutInvariants {
                 && state.services().stream().filter(owner -> owner.getRemoved() || owner.getId().equals(serviceId))
                         .flatMap(owner -> state.tasksOfService(owner.getId()).stream())
                         .anyMatch(task -> !TaskStates.isDesired(task) && TaskStates.hasStarted(task)
-                                && !EffectiveTaskState.isReleased(state, task));
-    }
-
-    private static long monitorMillis(UpdateConfig policy) {
-        return orDefault(Durations.toMillis(policy.getMonitor()), 5_000);
-    }
-
-    /** A task that starts first may have to run for the monitor time. */
-    private static long minHealthyMillis(UpdateConfig policy) {
-        boolean mayStartFirst =
-                policy.getOrder() == UpdateConfig.Order.START_FIRST || policy.getOrder() == UpdateConfig.Order.AUTO;
-        return orDefault(Durations.toMillis(policy.getMinHealthy()), mayStartFirst ? monitorMillis(policy) : 0);
-    }
-
-    private static long orDefault(long millis, long fallback) {
-        return millis > 0 ? millis : fallback;
+                                && !ObservedTasks.isReleased(state, task));
     }
 
     // ---- effects on tasks
 
     /**
-     * I16, I18: a task whose revision differs from its predecessor's starts only in a slot that the rollout has
+     * A task whose revision differs from its predecessor's starts only in a slot that the rollout has
      * started.
      */
     void checkStart(ClusterState before, ClusterState after, Task task) {
@@ -341,7 +306,7 @@ final class RolloutInvariants {
         if (service.isEmpty() || predecessor.isEmpty()) {
             return;
         }
-        CurrentSpec current = new CurrentSpec(after, service.get());
+        ObservedRelease current = new ObservedRelease(after, service.get());
         boolean sameRevision = task.getRevision() == predecessor.get().getRevision();
         if (!current.isUpToDate(task) || current.isUpToDate(predecessor.get()) || sameRevision) {
             return;
@@ -351,76 +316,81 @@ final class RolloutInvariants {
         // spec already.
         boolean existing = before.task(task.getId()).isPresent();
         boolean leftOver = before.task(predecessor.get().getId())
-                .filter(old -> !TaskStates.isDesired(old) || (existing && !EffectiveTaskState.holdsSlot(after, old)))
+                .filter(old -> !TaskStates.isDesired(old) || (existing && !ObservedTasks.holdsSlot(after, old)))
                 .isPresent();
-        assertThat(leftOver || isSlotStarted(rollout, task.getSlot()))
-                .as("a rollout that starts " + Trace.task(task))
-                .isTrue();
-        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
-                && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
-        assertThat(paused && EffectiveTaskState.mayBeRunning(after, predecessor.get()))
-                .as("starts alongside another task while paused: " + Trace.task(task))
-                .isFalse();
+        Invariant.REPLACED_IN_TURN.check(leftOver || isSlotStarted(rollout, task.getSlot()),
+                "a new task starts before its slot's turn", task);
+        boolean paused = rollout.filter(ObservedRollouts::isPaused).isPresent()
+                && rollout(before, service.get()).filter(ObservedRollouts::isPaused).isPresent();
+        if (paused) {
+            Invariant.PAUSE_HOLDS.check(!ObservedTasks.mayBeRunning(after, predecessor.get()),
+                    "a task starts alongside another", task);
+        }
     }
 
     /**
      * Checks a start-first overlap: one extra task per slot, only if the policy requests or allows start-first, and in
      * at most as many slots as there are lanes.
      */
-    void checkStartFirst(ClusterState before, ClusterState after, Slot slot, Task task, Task other) {
+    void checkStartFirst(ClusterState before, ClusterState after, ObservedSlot slot, Task task, Task other) {
         Service service = after.service(task.getServiceId()).orElseThrow();
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         boolean updated =
                 current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
-            assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
-                    .as("runs alongside " + Trace.task(other))
-                    .isTrue();
-            assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
+            Invariant.START_FIRST.check(
+                    ObservedTasks.mustLeaveNode(after, other) || ObservedTasks.mustLeaveNode(before, other),
+                    "tasks overlap without an update or eviction", task, other);
+            Invariant.START_FIRST.check(service.getUpdate().getOrder() != UpdateConfig.Order.STOP_FIRST,
+                    "an eviction ignores stop-first", task);
             return;
         }
         Optional<Rollout> rollout = rollout(after, service);
-        assertThat(rollout.stream()
+        boolean startsFirst = rollout.stream()
                 .flatMap(update -> update.getSlotsList().stream())
                 .filter(progress -> progress.getSlot() == slot.number())
-                .map(SlotProgress::getOrder)).as("order of the slot of " + Trace.task(task))
-                .contains(UpdateConfig.Order.START_FIRST);
-        long slotsWithExtraTask = Slot.existingOf(after, service.getId())
+                .map(SlotProgress::getOrder).anyMatch(UpdateConfig.Order.START_FIRST::equals);
+        Invariant.START_FIRST.check(startsFirst, "an update ignores stop-first", task);
+        long slotsWithExtraTask = ObservedSlot.existingOf(after, service.getId())
                 .stream()
-                .filter(candidate -> hasUsableNode(after, candidate.tasks().getLast()))
+                .filter(candidate -> ObservedTasks.hasUsableNode(after, candidate.tasks().getLast()))
                 .filter(candidate -> candidate.tasks().stream()
-                        .filter(slotTask -> EffectiveTaskState.mayBeRunning(after, slotTask))
+                        .filter(slotTask -> ObservedTasks.mayBeRunning(after, slotTask))
                         .count() > 1)
                 .filter(candidate -> candidate.desiredTasks().stream()
                         .anyMatch(slotTask -> !current.isUpToDate(slotTask)))
                 .count();
-        int size = Slot.existingOf(after, service.getId()).size();
-        assertThat(slotsWithExtraTask).as("slots with an extra task")
-                .isLessThanOrEqualTo(
-                        DisruptionBudgetInvariant.lanes(rollout.orElseThrow().getPolicy().getParallelism(), size));
+        int size = ObservedSlot.existingOf(after, service.getId()).size();
+        Invariant.START_FIRST.check(
+                slotsWithExtraTask <= DisruptionBudgetInvariant
+                        .lanes(rollout.orElseThrow().getPolicy().getParallelism(), size),
+                "too many slots have an extra task", task);
     }
 
-    /** I18: a paused rollout stops no serving task, unless the new task has already taken over. */
+    /** A paused rollout stops no serving task, unless the new task has already taken over. */
     void checkReplacement(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
         Optional<Rollout> rollout = rollout(after, service);
-        assertThat(isSlotStarted(rollout, task.getSlot())).as("a rollout that stops " + Trace.task(task)).isTrue();
-        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
-                && rollout(before, service).filter(RolloutStates::isPaused).isPresent();
-        assertThat(paused && !served).as("stopped while it is paused: " + Trace.task(task)).isFalse();
+        Invariant.REPLACED_IN_TURN.check(isSlotStarted(rollout, task.getSlot()),
+                "an old task stops before its slot's turn", task);
+        boolean paused = rollout.filter(ObservedRollouts::isPaused).isPresent()
+                && rollout(before, service).filter(ObservedRollouts::isPaused).isPresent();
+        if (paused) {
+            Invariant.PAUSE_HOLDS.check(served, "a slot's only running task stops", task);
+        }
     }
 
     /** Checks that a slot is removed only if it is in excess or, for a global service, if it has to leave its node. */
     void checkRemoval(ClusterState after, Service service, Task task) {
         if (service.hasReplicated()) {
-            assertThat(Slot.existingOf(after, service.getId()).size()).as("scaled down too far")
-                    .isGreaterThanOrEqualTo(service.getReplicated().getReplicas());
+            Invariant.STOP_HAS_REASON.check(
+                    ObservedSlot.existingOf(after, service.getId()).size() >= service.getReplicated().getReplicas(),
+                    "a service is scaled down too far", task);
         } else {
             TaskSpec spec = after.currentRevision(service).map(Revision::getTask).orElseThrow();
-            assertThat(after.node(task.getOnlyNodeId())
+            Invariant.STOP_HAS_REASON.check(after.node(task.getOnlyNodeId())
                     .filter(node -> node.getAvailability() != Node.Availability.DRAIN
-                            && CapacityInvariant.meetsConstraints(spec, node)))
-                    .as("reason to remove " + Trace.task(task))
-                    .isEmpty();
+                            && CapacityInvariant.meetsConstraints(spec, node))
+                    .isEmpty(), "a global task leaves an eligible node", task);
         }
     }
 
@@ -457,11 +427,13 @@ final class RolloutInvariants {
                 : consecutive < 2 ? 0 : 100 * Math.pow(2, consecutive - 2);
         double cap = Math.max(Durations.toMillis(policy.getDelay()),
                 policy.hasMaxDelay() ? Durations.toMillis(policy.getMaxDelay()) : 5 * 60_000);
-        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + Trace.task(task))
-                .isEqualTo(failed.get().getStatus().getClockMillis() + Math.min(delay, cap));
+        Invariant.RESTART_POLICY.check(
+                task.getRestart().getNotBeforeClockMillis() == failed.get().getStatus().getClockMillis()
+                        + (long) Math.min(delay, cap),
+                "the delay does not double up to its limit", task, task.getRestart());
         if (policy.getMaxAttempts() > 0 && Durations.toMillis(policy.getWindow()) == 0) {
-            assertThat(task.getRestart().getAttempts()).as("attempts of " + Trace.task(task))
-                    .isLessThanOrEqualTo(policy.getMaxAttempts());
+            Invariant.RESTART_POLICY.check(task.getRestart().getAttempts() <= policy.getMaxAttempts(),
+                    "a slot has too many attempts", task);
         }
     }
 

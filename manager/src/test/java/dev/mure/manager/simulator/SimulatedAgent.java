@@ -1,8 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.features.NewFields;
 import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.traffic.HeldStops;
@@ -375,9 +372,7 @@ final class SimulatedAgent {
     }
 
     private void prepare(SimulatedContainer container) {
-        assertThat(NewFields.of(container.spec).level())
-                .as("feature level that %s requires of %s", container.task.getId(), nodeId)
-                .isLessThanOrEqualTo(description.getFeatureLevel());
+        SimulatedVersions.checkAgent(description, container);
         container.interrupted = false;
         schedule(container, simulation.faults().prepareTime(), () -> {
             if (container.image == SimulatedImage.MISSING) {

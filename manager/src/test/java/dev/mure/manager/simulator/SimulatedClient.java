@@ -305,7 +305,7 @@ final class SimulatedClient {
         });
     }
 
-    /** Aborts the rollout and checks I18: the target is a revision that is known to have worked. */
+    /** Aborts the rollout and checks that the target is a revision that is known to have worked. */
     private static RolloutControl.Outcome abort(ClusterState state, Service service, long nowMillis) {
         RolloutControl.Outcome outcome = RolloutControl.abort(state, service, nowMillis);
         mutations(outcome).stream()

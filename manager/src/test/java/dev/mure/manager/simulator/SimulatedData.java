@@ -1,12 +1,7 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Mount;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeOrder;
 import java.util.HashMap;
@@ -57,41 +52,38 @@ final class SimulatedData {
         this.simulation = simulation;
     }
 
-    private static List<String> volumesOf(SimulatedContainer container) {
-        return container.spec.getContainer().getMountsList().stream()
-                .filter(mount -> mount.getType() == Mount.Type.VOLUME)
-                .map(Mount::getSource).toList();
-    }
-
     void onStarted(String nodeId, SimulatedContainer container) {
         if (forcedOut.contains(container.task.getId())) {
             return;
         }
         ClusterState state = simulation.log().state();
-        for (String volume : volumesOf(container)) {
+        for (String volume : ObservedVolumes.namesIn(container.spec)) {
             Place place = new Place(nodeId, volume);
-            String start = container.task.getId() + " starts on " + place;
             boolean isRestoring =
-                    VolumeMoves.active(state, volume).filter(move -> move.getVolumeMove().getSourceLost()).isPresent()
+                    ObservedVolumes.activeMove(state, volume).filter(move -> move.getVolumeMove().getSourceLost())
+                            .isPresent()
                             && state.task(container.task.getId()).filter(TaskStates::isDesired).isPresent();
-            assertThat(!volumes.containsKey(place) && (placeholders.contains(place) || isRestoring))
-                    .as("empty data: " + start).isFalse();
-            assertThat(unadopted).as("data not adopted: " + start).doesNotContainKey(place);
+            Invariant.CURRENT_DATA.check(volumes.containsKey(place) || !(placeholders.contains(place) || isRestoring),
+                    "a task starts on empty data", container.task, place);
+            Invariant.CURRENT_DATA.check(!unadopted.containsKey(place), "a task starts before its data is adopted",
+                    container.task, place);
             Copy copy = volumes.computeIfAbsent(place, _ -> new Copy(new Lineage(), 0));
             for (SimulatedAgent other : simulation.agents()) {
                 Copy otherCopy = volumes.get(new Place(other.nodeId(), volume));
                 if (otherCopy != null && otherCopy != copy && otherCopy.lineage == copy.lineage) {
-                    assertThat(writers(other.nodeId(), volume)).as("two writers: " + start).isEmpty();
+                    Invariant.ONE_WRITER.check(writers(other.nodeId(), volume).isEmpty(), "another copy has a writer",
+                            container.task, place);
                 }
             }
-            assertThat(copy.superseded || copy.version != copy.lineage.latest).as("stale data: " + start).isFalse();
+            Invariant.CURRENT_DATA.check(!copy.superseded && copy.version == copy.lineage.latest,
+                    "a task starts on stale data", container.task, place);
         }
     }
 
     /** A process writes until its last moment, so every copy that was made while it ran is stale. */
     void onExited(String nodeId, SimulatedContainer container) {
         if (!forcedOut.contains(container.task.getId())) {
-            for (String volume : volumesOf(container)) {
+            for (String volume : ObservedVolumes.namesIn(container.spec)) {
                 Copy copy = Objects.requireNonNull(volumes.get(new Place(nodeId, volume)));
                 copy.version = ++copy.lineage.latest;
             }
@@ -101,7 +93,7 @@ final class SimulatedData {
     private List<String> writers(String nodeId, String volume) {
         return simulation.agents().stream().filter(agent -> agent.nodeId().equals(nodeId))
                 .flatMap(agent -> agent.containers().stream())
-                .filter(container -> container.isAlive() && volumesOf(container).contains(volume))
+                .filter(container -> container.isAlive() && ObservedVolumes.namesIn(container.spec).contains(volume))
                 .map(container -> container.task.getId()).filter(id -> !forcedOut.contains(id)).toList();
     }
 
@@ -109,7 +101,7 @@ final class SimulatedData {
     void onSwitched(ClusterState state, String moveId, VolumeMove move) {
         if (move.getRestore().getForce()) {
             state.tasksOnNode(move.getSourceNodeId()).stream()
-                    .filter(task -> EffectiveTaskState.isLost(state, task) && !TaskStates.isDesired(task))
+                    .filter(task -> ObservedTasks.isLost(state, task) && !TaskStates.isDesired(task))
                     .forEach(task -> forcedOut.add(task.getId()));
         }
         for (String volume : move.getVolumesList()) {
@@ -122,9 +114,9 @@ final class SimulatedData {
             if (move.getUseOutdated()) {
                 volumes.put(new Place(move.getTargetNodeId(), volume), new Copy(lineage, ++lineage.latest));
             } else if (move.hasRestore()) {
-                assertThat(mirrors.put(new Place(move.getTargetNodeId(), moveId + '/' + volume),
-                        new Copy(lineage, ++lineage.latest)))
-                        .as("the mirror with the snapshot").isNotNull();
+                Copy snapshot = mirrors.put(new Place(move.getTargetNodeId(), moveId + '/' + volume),
+                        new Copy(lineage, ++lineage.latest));
+                Invariant.CURRENT_DATA.check(snapshot != null, "a restore switches without its snapshot", moveId);
             }
         }
     }
@@ -151,7 +143,7 @@ final class SimulatedData {
                 if (!fromMirror || !mirrors.containsKey(mirror)) {
                     mirrors.put(mirror, new Copy(copy.lineage, copy.version));
                 }
-                if (VolumeMoves.active(simulation.log().state(), order.getVolume())
+                if (ObservedVolumes.activeMove(simulation.log().state(), order.getVolume())
                         .filter(move -> move.getName().equals(order.getOperationId())).isPresent()) {
                     placeholders.add(volume);
                 }
@@ -159,7 +151,8 @@ final class SimulatedData {
             case ADOPT -> {
                 Copy adopted = mirrors.remove(mirror);
                 if (adopted != null) {
-                    assertThat(writers(nodeId, order.getVolume())).as("two writers: adoption of " + volume).isEmpty();
+                    Invariant.ONE_WRITER.check(writers(nodeId, order.getVolume()).isEmpty(),
+                            "data is replaced under a writer", volume);
                     volumes.put(volume, adopted);
                     unadopted.remove(volume, order.getOperationId());
                 }

@@ -1,11 +1,8 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -65,6 +62,10 @@ final class SimulatedDirectory {
         return "/srv/" + service;
     }
 
+    boolean isCurrentOn(String nodeId) {
+        return currentNode.equals(nodeId);
+    }
+
     PathCopy copyOn(String nodeId) {
         return Objects.requireNonNull(copies.get(nodeId));
     }
@@ -96,7 +97,7 @@ final class SimulatedDirectory {
             lastWriter = position;
             used = true;
         }
-        boolean available = after.node(currentNode).filter(node -> NodeUnavailability.of(node).isEmpty()).isPresent();
+        boolean available = ObservedTasks.acceptsTasks(after, currentNode);
         for (Task task : tasks) {
             boolean assigned =
                     !task.getNodeId().isEmpty() && before.task(task.getId()).map(Task::getNodeId).orElse("").isEmpty();
@@ -104,7 +105,8 @@ final class SimulatedDirectory {
             boolean followsFirstTask = !used && before.tasksOfSlot(service, 1).stream()
                     .anyMatch(other -> other.getNodeId().equals(task.getNodeId()));
             if (assigned && available && !followsFirstTask) {
-                assertThat(task.getNodeId()).as("the node of " + Trace.task(task)).isEqualTo(currentNode);
+                Invariant.TASK_FOLLOWS_DIRECTORY.check(task.getNodeId().equals(currentNode),
+                        "a task is placed away from its data", task, currentNode);
             }
         }
         transaction.getEventsList().stream().flatMap(event -> event.getAttributesList().stream()).map(Label::getValue)
@@ -113,13 +115,16 @@ final class SimulatedDirectory {
 
     /** Checks the events and the note, once the leader has nothing left to do. */
     void checkNotices(ClusterState state) {
-        assertThat(events).as("events of " + service).isEqualTo(expectedEvents);
+        if (!events.isEmpty() || !expectedEvents.isEmpty()) {
+            Invariant.DEPARTURE_REPORTED.check(events.equals(expectedEvents), "the events differ from the departures",
+                    events, expectedEvents);
+        }
         List<String> notes = new Explanations(state, state.clockMillis(), ManagerObservations.HEALTHY)
                 .of(state.service(service).orElseThrow()).stream().map(Explanation::getSummary)
                 .filter(summary -> summary.contains(path())).toList();
         // A second departure may have undone the first.
-        if (events.size() <= 1) {
-            assertThat(notes).as("notes of " + service).isEqualTo(events);
+        if (events.size() == 1 || (events.isEmpty() && !notes.isEmpty())) {
+            Invariant.DEPARTURE_REPORTED.check(notes.equals(events), "the notes differ from the events", notes, events);
         }
     }
 }

@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.api.dispatcher.SentFiles;
@@ -37,7 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Simulates users who create, rotate and remove secrets and configs, in four of eleven histories. Checks I22: the files
+ * Simulates users who create, rotate and remove secrets and configs, in four of eleven histories. Checks that the files
  * that a revision references exist and are immutable while the revision is current or has tasks, and no superseded
  * version outlives the last revision that references it. Uses its own random source, so that other histories do not
  * depend on it.
@@ -148,9 +146,9 @@ final class SimulatedFiles {
                 : Share.newBuilder().setCount(Math.max(1, share.getCount())).build();
     }
 
-    // ---- I22
+    // ---- checks
 
-    /** Checks I22 after each transaction. */
+    /** Checks the versions and references after each transaction. */
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!inUse) {
             return;
@@ -165,12 +163,12 @@ final class SimulatedFiles {
         for (Service service : after.services()) {
             if (!service.getRemoved()) {
                 after.currentRevision(service).ifPresent(
-                        revision -> checkReferencesExist(after, revision.getTask(), "service " + service.getId()));
+                        revision -> checkReferencesExist(after, revision.getTask(), service.getId()));
             }
         }
         after.tasks().stream().filter(SimulatedFiles::needsFiles)
                 .forEach(
-                        task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), Trace.task(task)));
+                        task -> checkReferencesExist(after, ObservedTasks.spec(after, task), task.getId()));
     }
 
     /** Checks that the content under an id never changes, and that every service moves to the new version. */
@@ -179,16 +177,18 @@ final class SimulatedFiles {
             return;
         }
         ByteString data = file.hasSecret() ? file.getSecret().getData() : file.getConfig().getData();
-        assertThat(contents.put(file.getId(), data)).as("content of " + file.getId()).isIn(null, data);
+        ByteString earlier = contents.put(file.getId(), data);
+        Invariant.FILES_IMMUTABLE.check(earlier == null || earlier.equals(data), "a version's content changes",
+                file.getId());
         // A deployment and its rollback update the services step by step.
         if (before.objectNamed(file.getKindCase(), file.getName()).isPresent()
                 && List.copyOf(before.objects(KindCase.STACK)).equals(List.copyOf(after.objects(KindCase.STACK)))) {
-            assertThat(after.services().stream().filter(service -> !service.getRemoved())
+            after.services().stream().filter(service -> !service.getRemoved())
                     .flatMap(service -> after.currentRevision(service).stream())
                     .flatMap(revision -> FileReference.in(revision.getTask()))
                     .filter(reference -> reference.refersTo(file.getKindCase(), file.getName()))
-                    .map(FileReference::id)).as("versions of " + file.getName() + " in services")
-                    .allMatch(file.getId()::equals);
+                    .map(FileReference::id).forEach(id -> Invariant.ROTATION_REACHES_ALL.check(id.equals(file.getId()),
+                            "a service keeps an old version", file.getName(), id));
         }
     }
 
@@ -197,8 +197,12 @@ final class SimulatedFiles {
             if (!old.getTask().getRestart().equals(revision.getTask().getRestart())) {
                 servicesWithChangedPolicy.add(revision.getServiceId());
             }
-            assertThat(FileReference.in(revision.getTask())).as("files of an older revision")
-                    .containsExactlyElementsOf(FileReference.in(old.getTask()).toList());
+            List<FileReference> files = FileReference.in(revision.getTask()).toList();
+            List<FileReference> earlier = FileReference.in(old.getTask()).toList();
+            if (files.isEmpty() && earlier.isEmpty()) {
+                return;
+            }
+            Invariant.FILES_IMMUTABLE.check(files.equals(earlier), "a revision's files change", revision);
         });
     }
 
@@ -211,8 +215,10 @@ final class SimulatedFiles {
     }
 
     private static void checkReferencesExist(ClusterState state, TaskSpec spec, String owner) {
-        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " references but is missing")
-                .isEmpty();
+        if (FileReference.in(spec).findAny().isPresent()) {
+            Invariant.FILES_AVAILABLE.check(FileReference.firstMissing(state, spec).isEmpty(),
+                    "a file in use is missing", owner);
+        }
     }
 
     private static boolean needsFiles(Task task) {
@@ -228,12 +234,14 @@ final class SimulatedFiles {
                 .filter(reference -> sent.content(reference.id()).isEmpty())
                 .toList();
         boolean needed = state.task(container.task.getId()).filter(SimulatedFiles::needsFiles).isPresent();
-        if (needed) {
-            assertThat(missing).as("what " + container.task.getId() + " starts without").isEmpty();
+        if (needed && FileReference.in(container.spec).findAny().isPresent()) {
+            Invariant.FILES_AVAILABLE.check(missing.isEmpty(), "a task starts without its files", container.task,
+                    missing);
         }
         FileReference.in(container.spec).filter(reference -> !missing.contains(reference))
-                .forEach(reference -> assertThat(sent.content(reference.id())).as("content of " + reference)
-                        .contains(contents.get(reference.id())));
+                .forEach(reference -> Invariant.FILES_AVAILABLE.check(
+                        sent.content(reference.id()).orElseThrow().equals(contents.get(reference.id())),
+                        "a task gets other content", container.task, reference));
         return missing.isEmpty();
     }
 
@@ -250,7 +258,7 @@ final class SimulatedFiles {
         for (SimulatedAgent agent : agents) {
             Set<String> inUse = state.tasksOnNode(agent.nodeId()).stream()
                     .filter(SimulatedFiles::needsFiles)
-                    .flatMap(task -> FileReference.in(CapacityInvariant.spec(state, task)))
+                    .flatMap(task -> FileReference.in(ObservedTasks.spec(state, task)))
                     .map(FileReference::id)
                     .collect(Collectors.toSet());
             if (!agent.isDead() && !inUse.containsAll(agent.files().ids())) {

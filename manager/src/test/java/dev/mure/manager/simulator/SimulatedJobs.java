@@ -1,13 +1,6 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.schedule.RunTimers;
-import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Job;
 import dev.mure.v1.RestartPolicy;
@@ -19,7 +12,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Turns every fifth service into a job. Checks I21: no run is lost, no run that is known to have succeeded is repeated,
+ * Turns every fifth service into a job. Checks that no run is lost, no run that is known to have succeeded is repeated,
  * and the requested concurrency is not exceeded.
  */
 final class SimulatedJobs {
@@ -69,42 +62,42 @@ final class SimulatedJobs {
 
     /** Checks a job task that has just received desired state RUNNING. */
     static void checkStart(ClusterState after, Service service, Task task) {
-        CurrentSpec current = new CurrentSpec(after, service);
-        assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
-                .as("starts " + Trace.task(task) + " although the slot has completed")
-                .noneMatch(other -> (current.isInCurrentRun(task)
+        ObservedRelease current = new ObservedRelease(after, service);
+        boolean completed = after.tasksOfSlot(service.getId(), task.getSlot()).stream()
+                .filter(other -> ObservedTasks.hasSucceeded(after, other))
+                .anyMatch(other -> current.isInCurrentRun(task)
                         ? current.isInCurrentRun(other)
                         : other.getRevision() == task.getRevision()
-                                && other.getScheduledRun() == task.getScheduledRun())
-                        && EffectiveTaskState.hasSucceeded(after, other));
-        long activeSlots = Slot.existingOf(after, service.getId())
+                                && other.getScheduledRun() == task.getScheduledRun());
+        Invariant.JOB_RUNS_ONCE.check(!completed, "a completed slot starts again", task);
+        long activeSlots = ObservedSlot.existingOf(after, service.getId())
                 .stream()
                 .filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun))
                 .count();
         if (service.hasReplicated()) {
-            assertThat(activeSlots).as("active slots, including " + Trace.task(task))
-                    .isLessThanOrEqualTo(service.getJob().getMaxConcurrent());
+            Invariant.JOB_CONCURRENCY.check(activeSlots <= service.getJob().getMaxConcurrent(),
+                    "too many slots are active", task);
         }
     }
 
     /** Adds the problems that remain at quiescence, when every slot that can succeed must have succeeded. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
-        List<Slot> slots = Slot.existingOf(state, service.getId());
-        CurrentSpec current = new CurrentSpec(state, service);
+        List<ObservedSlot> slots = ObservedSlot.existingOf(state, service.getId());
+        ObservedRelease current = new ObservedRelease(state, service);
         boolean completes = completes(state, service, service.getRevision());
         long activeSlots = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
         if (service.getJob().hasTimeout() && activeSlots > 0) {
             problems.add("job " + service.getId() + " outlasts its timeout");
         }
-        if (RunTimers.hasTimedOut(state, service)) {
+        if (current.hasTimedOut()) {
             return;
         }
         if (service.hasReplicated() && activeSlots == 0 && slots.size() != service.getReplicated().getReplicas()) {
             problems.add("job " + service.getId() + " has " + slots.size() + " slots");
         }
-        for (Slot slot : slots) {
+        for (ObservedSlot slot : slots) {
             boolean waiting = slot.desiredTasks().stream().anyMatch(
-                    task -> EffectiveTaskState.isUnassigned(task) || EffectiveTaskState.isLost(state, task));
+                    task -> ObservedTasks.isUnassigned(task) || ObservedTasks.isLost(state, task));
             boolean finished = slot.desiredTasks().isEmpty();
             // An update of a scheduled job does not stop a task of the run in progress, whose image may never exit.
             boolean keepsEndlessTask = service.hasScheduleStatus() && slot.desiredTasks().stream()
@@ -133,20 +126,20 @@ final class SimulatedJobs {
 
     /** True if the task belongs to a run that is over, or is a retry in a slot that has succeeded after all. */
     static boolean mayStop(ClusterState state, Service service, Task task) {
-        return service.hasJob()
-                && (!new CurrentSpec(state, service).isInCurrentRun(task) || ScheduledRuns.isIdle(service)
-                        || RunTimers.hasTimedOut(state, service) || isDone(state, service, task.getSlot()));
+        ObservedRelease current = new ObservedRelease(state, service);
+        return service.hasJob() && (!current.isInCurrentRun(task) || current.isIdle()
+                || current.hasTimedOut() || isDone(state, service, task.getSlot()));
     }
 
     private static boolean isDone(ClusterState state, Service service, int slot) {
         return state.tasksOfSlot(service.getId(), slot)
                 .stream()
-                .anyMatch(task -> new CurrentSpec(state, service).isInCurrentRun(task)
-                        && EffectiveTaskState.hasSucceeded(state, task));
+                .anyMatch(task -> new ObservedRelease(state, service).isInCurrentRun(task)
+                        && ObservedTasks.hasSucceeded(state, task));
     }
 
     private static boolean mayRemainIncomplete(ClusterState state, Task task) {
-        RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
+        RestartPolicy policy = ObservedTasks.spec(state, task).getRestart();
         return policy.getCondition() == RestartPolicy.Condition.NONE || policy.getMaxAttempts() > 0;
     }
 }

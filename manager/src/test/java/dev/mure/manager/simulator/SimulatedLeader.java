@@ -67,7 +67,7 @@ final class SimulatedLeader {
         this.simulation = simulation;
         this.term = term;
         Function<IdSource, List<Planner>> planners =
-                source -> simulation.plannerBug().injectInto(Planners.inOrder(source, simulation.maxSlotsPerPlan()));
+                source -> simulation.plannerOutage().injectInto(Planners.inOrder(source, simulation.maxSlotsPerPlan()));
         this.planning = new ContainedPlanning(simulation.checksIndexes()
                 ? CheckedPlanners.round(ids, planners)
                 : new PlanningRound(planners.apply(ids)));
@@ -180,7 +180,7 @@ final class SimulatedLeader {
     /** Polls while a rollout is judged. The state may change between the query and the decision. */
     void judgeRollouts() {
         ClusterState applied = simulation.log().state();
-        if (!pollingRequests && !deposed && simulation.shares().isJudging(applied)) {
+        if (!pollingRequests && !deposed && simulation.shares().isEnabled() && !Judges.serviceIds(applied).isEmpty()) {
             pollingRequests = true;
             List<Ruling> rulings =
                     judges.observe(applied, simulation.shares().count(applied), simulation.log().clock());
@@ -223,7 +223,8 @@ final class SimulatedLeader {
             // Finishes work that is spread over several rounds.
         }
         Plan plan = planning.run(withClocks(), Changes.everything(pending), clock());
-        assertThat(plan.mutations()).as("mutations that the planners missed").isEmpty();
+        Invariant.NOTHING_MISSED
+                .verify(() -> assertThat(plan.mutations()).as("mutations that the planners missed").isEmpty());
         scheduleRetry();
     }
 
@@ -246,7 +247,7 @@ final class SimulatedLeader {
     }
 
     private void scheduleRetry() {
-        simulation.plannerBug().checkOnlyInjected(skippedPlanners());
+        simulation.plannerOutage().checkOnlyInjected(skippedPlanners());
         if (!retryScheduled && !skippedPlanners().isEmpty()) {
             retryScheduled = true;
             simulation.timeline().after(planning.failures().millisUntilRetry(clock()), () -> {

@@ -4,7 +4,6 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.MoveStart;
 import dev.mure.manager.operations.object.MoveVolume;
-import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
@@ -15,8 +14,6 @@ import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeState;
-import dev.mure.v1.Task;
-import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
@@ -32,7 +29,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Simulates users who move and restore volumes, and the agents' side of the orders. Whenever a move enters a phase, it
@@ -55,7 +51,6 @@ final class SimulatedMoves {
     private final Random random;
     private final SimulatedData data;
     private final Map<String, Executor> executors = new HashMap<>();
-    private final Set<String> reached = new TreeSet<>();
     private final Map<String, Phase> phases = new HashMap<>();
     private int lastId;
     private long recoveryAt;
@@ -68,18 +63,6 @@ final class SimulatedMoves {
 
     SimulatedData data() {
         return data;
-    }
-
-    /** Returns descriptions such as {@code move STOPPING leader} or {@code forced restore COMPLETED}. */
-    Set<String> reached() {
-        return reached;
-    }
-
-    /** Returns the move that is entitled to have shut down the task. */
-    static Optional<VolumeMove> stopping(ClusterState state, Task task) {
-        return new MoveFence(state).moveOf(task)
-                .filter(move -> move.getPhase() == Phase.STOPPING && move.getSourceNodeId().equals(task.getNodeId())
-                        && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN);
     }
 
     void start(long faultMillis) {
@@ -96,9 +79,10 @@ final class SimulatedMoves {
         if (simulation.timeline().now() <= recoveryAt + 1_000) {
             problems.add("lost volumes are yet to be recovered");
         }
-        for (NamedObject object : VolumeMoves.active(state)) {
+        for (NamedObject object : state.objects(NamedObject.KindCase.VOLUME_MOVE)) {
             VolumeMove move = object.getVolumeMove();
-            if (move.getPhase() != Phase.SWITCHED || !agent(move.getTargetNodeId()).orElseThrow().isDead()) {
+            if (ObservedVolumes.isActive(move)
+                    && (move.getPhase() != Phase.SWITCHED || !agent(move.getTargetNodeId()).orElseThrow().isDead())) {
                 problems.add("move " + object.getName() + " is still " + move.getPhase());
             }
         }
@@ -205,14 +189,14 @@ final class SimulatedMoves {
                 data.onSwitched(after, object.getName(), move);
             }
             if (replacesStuckMove(after, object)) {
-                reached.add("replacement " + move.getPhase());
+                Coverage.record("replacement " + move.getPhase());
                 if (VolumeMoves.isActive(move) && random.nextInt(6) == 0) {
                     simulation.timeline().after(0, () -> cancel(move.getVolumes(0)));
                 }
             }
             if (!VolumeMoves.isActive(move)) {
                 data.onEnded(move);
-                reached.add((move.getRestore().getForce() ? "forced " : "") + kind(move) + ' ' + move.getPhase());
+                Coverage.record((move.getRestore().getForce() ? "forced " : "") + kind(move) + ' ' + move.getPhase());
                 continue;
             }
             // Many moves skip CATCHING_UP, so it gets faults more often.
@@ -245,13 +229,13 @@ final class SimulatedMoves {
         String combination = kind(move) + ' ' + phases.get(object.getId()) + ' ' + fault;
         if (fault.equals("leader")) {
             simulation.changeLeader();
-            reached.add(combination);
+            Coverage.record(combination);
         } else if (victim.isPresent()) {
             victim.get().injectFault();
             if (combination.endsWith("SWITCHED target")) {
                 simulation.timeline().after(2_000, () -> replace(move));
             }
-            reached.add(combination);
+            Coverage.record(combination);
         }
     }
 

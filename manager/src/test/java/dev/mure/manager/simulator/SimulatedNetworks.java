@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -33,7 +31,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Attaches services to networks, in three of seven histories. Checks I21: mesh numbers and addresses are unique, and
+ * Attaches services to networks, in three of seven histories. Checks that mesh numbers and addresses are unique, and
  * every node, service and task that needs one has one, from the correct range. Some nodes are not in the mesh, and some
  * networks are too small for all tasks. Uses its own random source, so that other histories do not depend on it.
  */
@@ -141,7 +139,7 @@ final class SimulatedNetworks {
         return node.getMeshNumber() > 0 && !node.getDescription().getNetworks().getPublicKey().isEmpty();
     }
 
-    /** Checks I21 after each transaction. */
+    /** Checks the numbers and addresses after each transaction. */
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!enabled) {
             return;
@@ -149,9 +147,12 @@ final class SimulatedNetworks {
         Set<Integer> numbers = new HashSet<>();
         for (Node node : after.nodes()) {
             int number = node.getMeshNumber();
-            assertThat(number == 0 || numbers.add(number)).as("number " + number + " is unique to one node").isTrue();
+            if (number > 0) {
+                Invariant.NODE_NUMBERS.check(numbers.add(number), "two nodes share a number", number);
+            }
             before.node(node.getId()).map(Node::getMeshNumber).filter(old -> old > 0)
-                    .ifPresent(old -> assertThat(number).as("number of " + node.getId()).isEqualTo(old));
+                    .ifPresent(old -> Invariant.NODE_NUMBERS.check(number == old, "a node's number changes",
+                            node.getId()));
         }
         Set<NetworkAddress> allocated = new HashSet<>();
         for (Service service : after.services()) {
@@ -170,27 +171,29 @@ final class SimulatedNetworks {
     }
 
     private static void claim(Set<NetworkAddress> allocated, NetworkAddress address, String holder) {
-        assertThat(allocated.add(address)).as(address.getAddress() + " of " + holder + " has a single holder").isTrue();
+        Invariant.ADDRESSES.check(allocated.add(address), "an address has two holders", address, holder);
     }
 
     /** Checks that the task has one address for each network of its spec, from its node's range. */
     private static void checkTaskAddresses(ClusterState state, Task task) {
-        TaskSpec spec = CapacityInvariant.spec(state, task);
-        assertThat(task.getAddressesList()).as("networks of " + Trace.task(task))
-                .extracting(NetworkAddress::getNetworkId)
-                .containsExactlyElementsOf(
-                        spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList());
+        TaskSpec spec = ObservedTasks.spec(state, task);
+        List<String> wanted = spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList();
+        List<String> attached = task.getAddressesList().stream().map(NetworkAddress::getNetworkId).toList();
+        if (wanted.isEmpty() && attached.isEmpty()) {
+            return;
+        }
+        Invariant.ADDRESSES.check(attached.equals(wanted), "a task has other networks than its spec", task, attached);
         Node node = state.node(task.getNodeId()).orElseThrow();
         for (NetworkAddress address : task.getAddressesList()) {
-            assertThat(isInMesh(node)).as(node.getId() + " is in the mesh").isTrue();
+            Invariant.ADDRESSES.check(isInMesh(node), "the node is not in the mesh", task);
             AddressRange nodeRange =
                     layout(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
-            assertThat(nodeRange.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
-                    .as(address.getAddress() + " is in " + nodeRange + " of " + node.getId()).isTrue();
+            Invariant.ADDRESSES.check(nodeRange.contains(AddressRange.parse(address.getAddress()).orElseThrow()),
+                    "an address is outside its node's range", task, address, nodeRange);
         }
     }
 
-    /** Checks I21 at quiescence: the service has exactly the virtual IPs that it needs. */
+    /** Checks at quiescence that the service has exactly the virtual IPs that it needs. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
         Set<String> expected = new TreeSet<>();
         if (service.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR) {

@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Service;
@@ -17,7 +15,7 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Simulates users who remove a service and immediately create another on its data. Checks I24: a task never runs
+ * Simulates users who remove a service and immediately create another on its data. Checks that a task never runs
  * concurrently with a task of a removed service on the same data. A task that was started while that service still
  * existed is exempt, because the user requested both.
  */
@@ -53,17 +51,20 @@ final class SimulatedRemovals {
         List<SimulatedContainer> alive = agent.containers().stream().filter(SimulatedContainer::isAlive).toList();
         for (SimulatedContainer container : alive) {
             Set<String> removedServices = removedBefore.getOrDefault(container.task.getId(), Set.of());
-            assertThat(alive.stream()
+            if (removedServices.isEmpty() || container.spec.getContainer().getMountsCount() == 0) {
+                continue;
+            }
+            List<String> writers = alive.stream()
                     .filter(old -> old != container && removedServices.contains(old.task.getServiceId())
                             && !old.task.getServiceId().equals(container.task.getServiceId())
                             && shareData(old.spec, container.spec))
-                    .map(old -> old.task.getId()))
-                    .as("tasks of removed services on the data of " + container.task.getId())
-                    .isEmpty();
+                    .map(old -> old.task.getId()).toList();
+            Invariant.REMOVED_WRITER_STOPS_FIRST.check(writers.isEmpty(), "a removed service still uses the data",
+                    container.task, writers);
         }
     }
 
-    private static boolean shareData(TaskSpec first, TaskSpec second) {
+    static boolean shareData(TaskSpec first, TaskSpec second) {
         return first.getContainer().getMountsList().stream().anyMatch(mount -> second.getContainer().getMountsList()
                 .stream()
                 .anyMatch(otherMount -> contains(mount, otherMount) || contains(otherMount, mount)));

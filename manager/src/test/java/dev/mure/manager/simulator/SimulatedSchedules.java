@@ -1,14 +1,10 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -152,30 +148,32 @@ final class SimulatedSchedules {
     }
 
     private static boolean endsRun(ClusterState before, SetScheduleStatus set) {
-        return !ScheduledRuns.isRunning(set.getStatus()) && before.service(set.getServiceId())
-                .filter(job -> ScheduledRuns.isRunning(job.getScheduleStatus())).isPresent();
+        return !ObservedRelease.isRunning(set.getStatus()) && before.service(set.getServiceId())
+                .filter(job -> ObservedRelease.isRunning(job.getScheduleStatus())).isPresent();
     }
 
     private void checkRuns(String serviceId, ScheduleStatus status) {
-        assertThat(status.getRunsList()).filteredOn(run -> !run.hasEndedAt()).as("runs in progress")
-                .hasSizeLessThanOrEqualTo(1);
+        Invariant.RUNS_DO_NOT_OVERLAP.check(status.getRunsList().stream().filter(run -> !run.hasEndedAt()).count() <= 1,
+                "two runs are in progress", status);
         for (ScheduledRun run : status.getRunsList().stream().filter(ScheduledRun::hasDue).toList()) {
-            assertThat(run.getStartedAt().getSeconds()).as("start of " + run)
-                    .isGreaterThanOrEqualTo(run.getDue().getSeconds());
+            Invariant.ONE_RUN_PER_DUE_TIME.check(run.getStartedAt().getSeconds() >= run.getDue().getSeconds(),
+                    "a run starts early", run);
             DueTime due = new DueTime(serviceId, run.getDue().getSeconds());
             ScheduledRun first = startedRuns.computeIfAbsent(due, _ -> run);
-            assertThat(first.getNumber()).as("first run for the due time of " + run).isEqualTo(run.getNumber());
+            Invariant.ONE_RUN_PER_DUE_TIME.check(first.getNumber() == run.getNumber(), "a due time starts a second run",
+                    run);
         }
     }
 
     private void checkFirstTask(ClusterState state, Task task, Set<String> createdLater) {
-        long ordinaryRun = CurrentSpec.run(state, task.getServiceId(), task.getRevision());
+        long ordinaryRun = ObservedRelease.run(state, task.getServiceId(), task.getRevision());
         if (runsWithTasks.add(task.getServiceId() + "/" + ordinaryRun + "/" + task.getScheduledRun())) {
-            assertThat(state.tasksOfService(task.getServiceId()))
-                    .as("tasks of earlier runs when " + Trace.task(task) + " is created")
-                    .filteredOn(other -> !createdLater.contains(other.getId()))
-                    .filteredOn(other -> other.getScheduledRun() != task.getScheduledRun())
-                    .noneMatch(other -> TaskStates.occupiesNode(other) && state.node(other.getNodeId()).isPresent());
+            List<Task> earlier = state.tasksOfService(task.getServiceId()).stream()
+                    .filter(other -> !createdLater.contains(other.getId())
+                            && other.getScheduledRun() != task.getScheduledRun() && TaskStates.occupiesNode(other)
+                            && state.node(other.getNodeId()).isPresent())
+                    .toList();
+            Invariant.RUNS_DO_NOT_OVERLAP.check(earlier.isEmpty(), "an earlier run still has tasks", task, earlier);
         }
     }
 

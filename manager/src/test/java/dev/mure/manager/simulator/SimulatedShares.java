@@ -1,11 +1,6 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.mure.manager.planning.judging.Judges;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.task.EffectiveTaskState;
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -27,7 +22,7 @@ import java.util.TreeMap;
 
 /**
  * Gives services domains and share stages in every fourth history, and sends requests to their tasks, which the real
- * judge scores. Checks I26: a share stage retains an old task, and one with a wait ends only with its verdict. Uses its
+ * judge scores. Checks that a share stage retains an old task, and one with a wait ends only with its verdict. Uses its
  * own random source, so that other histories do not depend on it.
  */
 final class SimulatedShares {
@@ -70,14 +65,13 @@ final class SimulatedShares {
         return enabled && random.nextBoolean() ? 1 : proposed;
     }
 
-    /** Returns true if the leader has rollouts to judge. */
-    boolean isJudging(ClusterState state) {
-        return enabled && !Judges.serviceIds(state).isEmpty();
+    boolean isEnabled() {
+        return enabled;
     }
 
     /** Sends requests to every running task, and returns the node's response, which is sometimes missing. */
     Map<String, RequestsCounted> count(ClusterState state) {
-        state.tasks().stream().filter(task -> isServing(state, task)).forEach(this::sendRequests);
+        state.tasks().stream().filter(task -> ObservedTasks.isServing(state, task)).forEach(this::sendRequests);
         RequestsCounted.Builder response = RequestsCounted.newBuilder();
         counters.values().forEach(response::addRevisions);
         return random.nextInt(8) == 0 ? Map.of() : Map.of("node", response.build());
@@ -102,10 +96,6 @@ final class SimulatedShares {
         counter.setTotal(counts);
     }
 
-    private static boolean isServing(ClusterState state, Task task) {
-        return TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task);
-    }
-
     /** Checks a transaction that no user requested. */
     static void check(ClusterState before, ClusterState after) {
         for (Service service : after.services()) {
@@ -119,61 +109,66 @@ final class SimulatedShares {
                     && update.getPassedShares() < rollout.get().getPassedShares()).isPresent()) {
                 checkPassed(after, service, rollout.get());
             }
-            if (!RolloutStates.remainingShares(rollout.get()).isEmpty()) {
+            if (ObservedRollouts.hasSharesAhead(rollout.get())) {
                 checkOldTaskRetained(before, after, service);
             }
             if (previous.filter(update -> update.getToRevision() == service.getRevision()
-                    && !RolloutStates.remainingShares(update).isEmpty()).isPresent()) {
+                    && ObservedRollouts.hasSharesAhead(update)).isPresent()) {
                 checkScaleDown(before, after, service);
             }
         }
     }
 
     private static void checkPassed(ClusterState state, Service service, Rollout rollout) {
-        assertThat(RolloutStates.hasCanaryWait(rollout)).as("a stage without a wait passes by itself").isTrue();
+        Invariant.STAGE_NEEDS_VERDICT.check(Durations.toMillis(rollout.getPolicy().getCanaryWait()) > 0,
+                "a stage without a wait passes by itself", rollout);
         if (service.getEndpoint().getDomainsCount() > 0 && !rollout.getPolicy().getNoJudge()) {
-            assertThat(rollout.getVerdict().getStage()).as("stage of the verdict").isEqualTo(rollout.getPassedShares());
-            assertThat(state.clockMillis() - state.cluster().orElseThrow().getLeaderSinceClockMillis())
-                    .as("time for which the leader has judged")
-                    .isGreaterThanOrEqualTo(rollout.getPolicy().getCanaryWait().getSeconds() * 1_000);
+            Invariant.STAGE_NEEDS_VERDICT.check(rollout.getVerdict().getStage() == rollout.getPassedShares(),
+                    "the verdict is about another stage", rollout);
+            Invariant.STAGE_NEEDS_VERDICT.check(
+                    state.clockMillis() - state.cluster().orElseThrow().getLeaderSinceClockMillis() >= Durations
+                            .toMillis(rollout.getPolicy().getCanaryWait()),
+                    "the leader has not judged for the whole wait", rollout);
         }
     }
 
     private static void checkScaleDown(ClusterState before, ClusterState after, Service service) {
         List<Task> oldTasks = oldTasksThatServed(before, after, service);
-        boolean allRemoved = !oldTasks.isEmpty() && oldTasks.stream().allMatch(task -> TaskStates.isRunning(task)
-                && !EffectiveTaskState.isLost(after, task)
+        boolean allRemoved = oldTasks.stream().allMatch(task -> TaskStates.isRunning(task)
+                && !ObservedTasks.isLost(after, task)
                 && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE);
-        assertThat(allRemoved && service.getReplicated().getReplicas() > 0)
-                .as("a scale-down removes the last old task of %s during a share stage", service.getId()).isFalse();
+        if (!oldTasks.isEmpty() && service.getReplicated().getReplicas() > 0) {
+            Invariant.STAGE_KEEPS_OLD_TASK.check(!allRemoved, "a scale-down removes the last old task", oldTasks);
+        }
     }
 
     /** The last old task may fail or have to leave its node, but the rollout never stops it. */
     private static void checkOldTaskRetained(ClusterState before, ClusterState after, Service service) {
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         List<Task> oldTasks = oldTasksThatServed(before, after, service);
-        boolean allReplaced = !oldTasks.isEmpty() && oldTasks.stream()
-                .allMatch(task -> TaskStates.isRunning(task) && !EffectiveTaskState.isLost(after, task)
+        boolean allReplaced = oldTasks.stream()
+                .allMatch(task -> TaskStates.isRunning(task) && !ObservedTasks.isLost(after, task)
                         && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
                         && after.tasksOfSlot(service.getId(), task.getSlot()).stream()
                                 .filter(TaskStates::isDesired).allMatch(current::isUpToDate)
                         && !isPredecessorServing(after, task));
         boolean hasData = PersistentData.isUsedBy(after.currentRevision(service).orElseThrow().getTask());
-        boolean moved = oldTasks.stream().anyMatch(task -> SimulatedMoves.stopping(after, task).isPresent());
-        assertThat(allReplaced && !hasData && !moved)
-                .as("the last old task of %s stops during a share stage", service.getId())
-                .isFalse();
+        boolean moved = oldTasks.stream().anyMatch(task -> ObservedVolumes.moveThatStops(after, task).isPresent());
+        if (!oldTasks.isEmpty() && !hasData && !moved) {
+            Invariant.STAGE_KEEPS_OLD_TASK.check(!allReplaced, "the last old task stops", oldTasks);
+        }
     }
 
     /** If an update returns to the spec of a predecessor that still serves, the unfinished swap is cancelled. */
     private static boolean isPredecessorServing(ClusterState state, Task task) {
-        return state.task(task.getPredecessorId()).filter(predecessor -> isServing(state, predecessor)).isPresent();
+        return state.task(task.getPredecessorId()).filter(predecessor -> ObservedTasks.isServing(state, predecessor))
+                .isPresent();
     }
 
     private static List<Task> oldTasksThatServed(ClusterState before, ClusterState after, Service service) {
-        CurrentSpec current = new CurrentSpec(after, service);
+        ObservedRelease current = new ObservedRelease(after, service);
         return before.tasksOfService(service.getId()).stream()
-                .filter(task -> !current.isUpToDate(task) && isServing(before, task))
+                .filter(task -> !current.isUpToDate(task) && ObservedTasks.isServing(before, task))
                 .flatMap(task -> after.task(task.getId()).stream())
                 .toList();
     }

@@ -20,13 +20,13 @@ import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.TaskState;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedCollection;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -70,7 +70,9 @@ final class SimulatedSite {
     private long dataVersion;
     private Consumer<Request> observer = _ -> {};
     private long reconciledIndex;
-    private long routedIndex;
+    /** The state from which the next two fields are derived. Most ticks find it unchanged. */
+    private long seenIndex;
+    private boolean judging;
     private List<RouteTarget> targets = List.of();
 
     /** @param fatalPasswords true if a client of the database crashes at its start unless it has the right password */
@@ -127,7 +129,7 @@ final class SimulatedSite {
         requestsPerSecond = rate;
     }
 
-    Collection<Request> lastTenMinutes() {
+    SequencedCollection<Request> lastTenMinutes() {
         return lastTenMinutes;
     }
 
@@ -171,6 +173,12 @@ final class SimulatedSite {
         simulation.timeline().after(TICK_MILLIS, this::tick);
         ClusterState state = simulation.log().state();
         long now = simulation.timeline().now();
+        if (seenIndex != state.index()) {
+            seenIndex = state.index();
+            judging = !Judges.serviceIds(state).isEmpty();
+            targets = state.serviceByName(WEB).flatMap(web -> ServiceRoutes.of(state, web.getId()))
+                    .map(Route::getTargetsList).orElse(List.of());
+        }
         checkDatabase(state);
         for (dueRequests += requestsPerSecond * TICK_MILLIS / 1_000; dueRequests >= 1; dueRequests--) {
             state.serviceByName(WEB).ifPresent(web -> sendRequest(state, web, now));
@@ -206,10 +214,6 @@ final class SimulatedSite {
 
     /** A request that finds no task counts for no revision. */
     private void sendRequest(ClusterState state, Service web, long now) {
-        if (routedIndex != state.index()) {
-            routedIndex = state.index();
-            targets = ServiceRoutes.of(state, web.getId()).map(Route::getTargetsList).orElse(List.of());
-        }
         if (targets.isEmpty()) {
             return;
         }
@@ -230,12 +234,12 @@ final class SimulatedSite {
     }
 
     private void runLeaderTasks(SimulatedLeader leader, ClusterState state) {
-        if (!judgingLeader.equals(Optional.of(leader)) || Judges.serviceIds(state).isEmpty()) {
+        if (!judgingLeader.equals(Optional.of(leader)) || !judging) {
             judgingLeader = Optional.of(leader);
             judges = new Judges();
         }
         long clock = simulation.log().clock();
-        if (!Judges.serviceIds(state).isEmpty() && judges.isDue(state, clock)) {
+        if (judging && judges.isDue(state, clock)) {
             for (Ruling ruling : judges.observe(state, Map.of("node", count(state)), clock)) {
                 leader.decide((pending, _) -> ruling.mutations(pending));
             }

@@ -1,7 +1,6 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.operations.stack.StackDecisions;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
@@ -23,7 +22,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Repeatedly deploys, rolls back and removes a stack, in one of six histories. Checks I23: every stack deployment
+ * Repeatedly deploys, rolls back and removes a stack, in one of six histories. Checks that every stack deployment
  * eventually finishes. Uses its own random source, so that other histories do not depend on it.
  */
 final class SimulatedStacks {
@@ -105,7 +104,7 @@ final class SimulatedStacks {
     }
 
     boolean isDeploying(ClusterState state) {
-        return enabled && StackDecisions.isAnyInProgress(state);
+        return enabled && ObservedRollouts.isAnyStackChanging(state);
     }
 
     /**
@@ -118,7 +117,7 @@ final class SimulatedStacks {
                     .stream()
                     .map(StackStep::getServiceName)
                     .flatMap(name -> state.serviceByName(name).stream())
-                    .anyMatch(service -> state.rollout(service.getId()).filter(RolloutStates::isPaused).isPresent());
+                    .anyMatch(service -> state.rollout(service.getId()).filter(ObservedRollouts::isPaused).isPresent());
             if (isDeploying(state) && !paused) {
                 problems.add("stack is still " + stack.getStack().getRollout().getState());
             }

@@ -1,7 +1,6 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.api.control.stack.StackViews;
-import dev.mure.manager.operations.stack.StackDecisions;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.store.ClusterState;
@@ -127,8 +126,10 @@ final class SimulatedTeam {
             long database = databaseVersion();
             commands.rollBackStack(0, fromCi);
             awaitStack();
-            TeamOracle.check(databaseVersion() == database, "rule 5: a pipeline downgrades the database", database);
-            TeamOracle.check(currentRelease().equals(before), "rule 6: a second rollback leaves the release", before);
+            Invariant.NO_ACCIDENTAL_DOWNGRADE.check(databaseVersion() == database, "a pipeline downgrades the database",
+                    database);
+            Invariant.ROLLS_BACK_ONCE.check(currentRelease().equals(before), "a second rollback leaves the release",
+                    before);
         }
     }
 
@@ -154,8 +155,10 @@ final class SimulatedTeam {
         commands.updateSecret("typo" + ++lastPassword);
         if (watched) {
             pass(SETTLE_SECONDS);
-            TeamOracle.check(!worked || failureAction != FailureAction.ROLLBACK || currentRelease().equals(before),
-                    "rule 4: a failed rotation stays", currentRelease());
+            if (worked && failureAction == FailureAction.ROLLBACK) {
+                Invariant.ONLY_CONTENT_RESTORED.check(currentRelease().equals(before),
+                        "a failed rotation stays", currentRelease());
+            }
         }
     }
 
@@ -190,17 +193,18 @@ final class SimulatedTeam {
         settle();
         oracle.checkExplanations(simulation.log().state(), explain());
         Map<String, Integer> steps = new HashMap<>();
-        while (site.isDown() && oracle.hasWorkingRelease(simulation.log().state())) {
+        while (site.isDown()) {
             ClusterState state = simulation.log().state();
             String down = site.runningDatabase(state).isPresent() ? SimulatedSite.WEB : SimulatedSite.DB;
             List<Explanation> problems =
                     explain().stream().filter(problem -> problem.getName().startsWith(down)).toList();
-            TeamOracle.check(!problems.isEmpty() && problems.getFirst().getUrgency() == Urgency.URGENCY_BROKEN,
-                    "rule 6: explain finds nothing broken", problems);
+            Invariant.EXPLAIN_REPAIRS.check(
+                    !problems.isEmpty() && problems.getFirst().getUrgency() == Urgency.URGENCY_BROKEN,
+                    "explain finds nothing broken", problems);
             Explanation first = problems.getFirst();
             oracle.log("explain: " + first.getSummary() + "; " + first.getStep() + ": " + first.getCommand());
-            TeamOracle.check(steps.merge(down, 1, Integer::sum) <= MAX_REPAIR_STEPS,
-                    "rule 6: three steps do not repair the service", first);
+            Invariant.EXPLAIN_REPAIRS.check(steps.merge(down, 1, Integer::sum) <= MAX_REPAIR_STEPS,
+                    "three steps do not repair the service", first);
             follow(first);
             settle();
         }
@@ -214,10 +218,12 @@ final class SimulatedTeam {
         }
         SimulatedSite.Release before = currentRelease();
         long database = databaseVersion();
-        TeamOracle.check(commands.type(explanation.getCommand()), "rule 6: the advice repairs nothing", explanation);
+        Invariant.EXPLAIN_REPAIRS.check(commands.type(explanation.getCommand()), "the advice repairs nothing",
+                explanation);
         pass(1);
-        TeamOracle.check(databaseVersion() >= database || explanation.getName().startsWith(SimulatedSite.DB),
-                "rule 5: the advice downgrades the database", explanation);
+        Invariant.NO_ACCIDENTAL_DOWNGRADE.check(
+                databaseVersion() >= database || explanation.getName().startsWith(SimulatedSite.DB),
+                "the advice downgrades the database", explanation);
         if (!currentRelease().build().equals(before.build())) {
             oracle.checkRecommended(currentRelease());
         }
@@ -249,7 +255,7 @@ final class SimulatedTeam {
     }
 
     private boolean isStackInProgress() {
-        return StackDecisions.isAnyInProgress(simulation.log().state());
+        return ObservedRollouts.isAnyStackChanging(simulation.log().state());
     }
 
     private SimulatedSite.Release currentRelease() {

@@ -1,35 +1,26 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.IngressPort;
-import dev.mure.v1.Node;
 import dev.mure.v1.NodeObservations;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Service;
-import dev.mure.v1.Session;
 import dev.mure.v1.Task;
 import dev.mure.v1.Transaction;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Simulates routes for services with published ports (in every third history) or networks. Checks I20: no task is
- * stopped while a node with an uninterrupted session still routes connections to it, unless that node has missed the
- * deadline. Nodes apply routes after random delays. Uses its own random source, so that other histories do not depend
- * on it.
+ * Simulates routes for services with published ports (in every third history) or networks. Nodes apply routes after
+ * random delays. Uses its own random source, so that other histories do not depend on it.
  */
 final class SimulatedTraffic {
 
@@ -48,6 +39,9 @@ final class SimulatedTraffic {
     private final boolean hasShutdownDelays;
     private final boolean enabled;
     private final Map<String, NodeRoutes> byNode = new HashMap<>();
+    /** The routes of the applied state, and their tasks. */
+    private Set<Route> routes = Set.of();
+    private Set<String> targets = Set.of();
 
     SimulatedTraffic(Simulation simulation, long seed) {
         this.simulation = simulation;
@@ -76,39 +70,21 @@ final class SimulatedTraffic {
         if (!enabled) {
             return;
         }
-        for (String id : Invariants.changedTasks(transaction)) {
-            after.task(id).ifPresent(task -> checkLeavesRoutesFirst(before, task));
-        }
+        RoutingInvariant.checkStopsAreHeld(before, after, transaction, targets);
         for (Task task : before.leavingTasks()) {
-            assertThat(!HeldStops.isHeld(before, task)
-                    && after.task(task.getId()).filter(current -> HeldStops.isHeld(after, current)).isPresent())
-                    .as("the released stop of " + task.getId() + " is held again").isFalse();
+            after.task(task.getId()).ifPresent(current -> RoutingInvariant.checkStopIsFinal(task,
+                    HeldStops.effectiveDesiredState(before, task), HeldStops.effectiveDesiredState(after, current)));
         }
+        Set<Route> previous = routes;
+        routes = after.services().stream().flatMap(service -> ServiceRoutes.of(after, service.getId()).stream())
+                .collect(Collectors.toSet());
+        targets = routes.stream().flatMap(route -> route.getTargetsList().stream()).map(RouteTarget::getTaskId)
+                .collect(Collectors.toSet());
         boolean stopHeld =
                 HeldStops.awaitingRoutes(after).stream()
                         .anyMatch(task -> task.getLeaving().getVersion() == after.index());
-        if (stopHeld || !routes(before).equals(routes(after))) {
+        if (stopHeld || !previous.equals(routes)) {
             simulation.agents().forEach(agent -> sendRoutes(agent, after));
-        }
-    }
-
-    private static Set<Route> routes(ClusterState state) {
-        return state.services().stream().flatMap(service -> ServiceRoutes.of(state, service.getId()).stream())
-                .collect(Collectors.toSet());
-    }
-
-    private static Set<String> targets(ClusterState state) {
-        return routes(state).stream().flatMap(route -> route.getTargetsList().stream()).map(RouteTarget::getTaskId)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    /** Checks that the stop of a routed task is held from the transaction that requests it. */
-    private static void checkLeavesRoutesFirst(ClusterState before, Task current) {
-        boolean stopped =
-                !TaskStates.isDesired(current)
-                        && before.task(current.getId()).filter(TaskStates::isDesired).isPresent();
-        if (stopped && targets(before).contains(current.getId())) {
-            assertThat(current.hasLeaving()).as(current.getId() + " leaves the routes before it stops").isTrue();
         }
     }
 
@@ -124,6 +100,7 @@ final class SimulatedTraffic {
         if (!agent.isConnected() || agent.description().getTrafficAddress().isEmpty()) {
             return;
         }
+        Set<String> sent = targets;
         long delay = random.nextInt(simulation.faults().isStopped() ? 500 : 30) == 0
                 ? random.nextInt(12_000)
                 : random.nextInt(random.nextInt(5) == 0 ? 1_500 : 50);
@@ -133,7 +110,7 @@ final class SimulatedTraffic {
             if (agent.isConnected() && agent.session().equals(session) && newer) {
                 nodeRoutes.session = session;
                 nodeRoutes.index = state.index();
-                nodeRoutes.tasks = targets(state);
+                nodeRoutes.tasks = sent;
                 simulation.timeline().after(random.nextInt(30),
                         () -> simulation.withLeader(leader -> reportAck(leader, agent)));
             }
@@ -160,25 +137,13 @@ final class SimulatedTraffic {
         }
     }
 
-    /** Checks I20 when an agent stops the task. */
+    /** Must be called when an agent stops the task. */
     void checkStop(String taskId) {
-        ClusterState state = simulation.log().state();
-        Optional<Task> leaving = state.task(taskId).filter(Task::hasLeaving);
-        if (leaving.isEmpty()
-                || simulation.log().clock()
-                        - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
-            return;
-        }
         for (SimulatedAgent agent : simulation.agents()) {
-            NodeRoutes nodeRoutes = byNode.getOrDefault(agent.nodeId(), new NodeRoutes());
-            boolean uninterrupted = agent.isConnected() && agent.session().equals(nodeRoutes.session)
-                    && state.node(agent.nodeId()).map(Node::getSession)
-                            .filter(session -> session.getId().equals(nodeRoutes.session))
-                            .map(Session::getOpenedClockMillis)
-                            .filter(opened -> opened < leaving.get().getLeaving().getClockMillis())
-                            .isPresent();
-            assertThat(uninterrupted && nodeRoutes.tasks.contains(taskId))
-                    .as(agent.nodeId() + " forwards connections to " + taskId + ", which is stopping").isFalse();
+            NodeRoutes nodeRoutes = byNode.get(agent.nodeId());
+            if (nodeRoutes != null && agent.isConnected() && agent.session().equals(nodeRoutes.session)) {
+                RoutingInvariant.checkStop(simulation.log(), taskId, agent, nodeRoutes.tasks);
+            }
         }
     }
 }

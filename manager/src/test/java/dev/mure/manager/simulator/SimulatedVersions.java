@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.replication.leader.ManagerLevel;
@@ -69,7 +67,8 @@ final class SimulatedVersions {
     /** Checks that raising the cluster's level does not force any current manager to stop. */
     void checkLevelIncrease(ClusterState before, ClusterState after) {
         if (after.featureLevel() > before.featureLevel() && before.cluster().isPresent()) {
-            assertThat(managerLevels).as("levels of the managers").doesNotContain(FeatureLevel.FIRST);
+            Invariant.FEATURE_LEVEL.check(Arrays.stream(managerLevels).noneMatch(level -> level == FeatureLevel.FIRST),
+                    "the level rises beyond that of a manager", after.featureLevel());
         }
     }
 
@@ -94,6 +93,14 @@ final class SimulatedVersions {
     void randomize(TaskSpec.Builder spec) {
         if (mixed && random.nextInt(3) == 0) {
             spec.getContainerBuilder().setReadOnly(random.nextBoolean());
+        }
+    }
+
+    /** Checks a container that an agent is about to create. */
+    static void checkAgent(NodeDescription agent, SimulatedContainer container) {
+        if (agent.getFeatureLevel() < FeatureLevel.CURRENT) {
+            Invariant.FEATURE_LEVEL.check(NewFields.of(container.spec).level() <= agent.getFeatureLevel(),
+                    "a task is too new for its agent", container.task);
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.dispatcher.SessionWakeUpInvariant;
 import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.judging.FailingRevisions;
@@ -16,6 +17,7 @@ import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;
@@ -53,7 +55,7 @@ final class Simulation {
     private final boolean extendsNodeGrace;
     private final SimulatedSchedules schedules;
     private final JobRunInvariant jobRuns = new JobRunInvariant();
-    private final PlannerBug plannerBug = new PlannerBug();
+    private final PlannerOutage plannerOutage = new PlannerOutage();
     private final SimulatedRemovals removals;
     private final SimulatedVersions versions;
     private final SimulatedVolumes volumes;
@@ -115,19 +117,20 @@ final class Simulation {
         stacks = new SimulatedStacks(seed, trace, ids);
         traffic = new SimulatedTraffic(this, seed);
         shares = new SimulatedShares(seed);
-        invariants = new Invariants(trace, volumes);
+        invariants = new Invariants(trace);
         client = new SimulatedClient(this, ids);
         log.addListener(invariants::check);
         SessionWakeUpInvariant wakeUps = new SessionWakeUpInvariant(seed % 5 < 2 ? 1 : 4);
         log.addListener((before, after, transaction) -> {
             if (checksIndexes) {
-                wakeUps.onApplied(before, after, transaction);
+                Invariant.SESSIONS_WOKEN.verify(() -> wakeUps.onApplied(before, after, transaction));
             }
         });
         log.addListener(removals::onApplied);
         log.addListener(jobRuns::onApplied);
         log.addListener(schedules::onApplied);
-        log.addListener(events::onApplied);
+        log.addListener((before, after, transaction) -> Invariant.EVENTS_MATCH_STATE
+                .verify(() -> events.onApplied(before, after, transaction)));
         log.addListener((before, after, transaction) -> versions.checkLevelIncrease(before, after));
         for (int i = 1; i <= 2 + random.nextInt(4); i++) {
             agents.add(new SimulatedAgent(this, "node" + i));
@@ -195,6 +198,10 @@ final class Simulation {
         });
     }
 
+    void rollBack(String serviceId) {
+        request(new RollbackService(RollbackServiceRequest.newBuilder().setService(serviceId).build()));
+    }
+
     void setAvailability(String nodeId, Node.Availability availability) {
         leader.orElseThrow().decideForUser((state, _) -> List.of(client.setAvailability(state, nodeId, availability)));
     }
@@ -213,8 +220,8 @@ final class Simulation {
         }
         stopFaults();
         converge();
-        if (plannerBug.isActive()) {
-            recoverFromPlannerBug();
+        if (plannerOutage.isActive()) {
+            recoverFromPlannerOutage();
         }
         if (log.state().services().stream().anyMatch(FailingRevisions::servesRequests)) {
             // During the faults, users rarely leave an update alone until its end.
@@ -222,20 +229,20 @@ final class Simulation {
             timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
             converge();
         }
-        events.check(log.state());
+        Invariant.EVENTS_MATCH_STATE.verify(() -> events.check(log.state()));
         if (random.nextInt(4) == 0) {
-            log.checkReplicas();
+            Invariant.REPLICAS_AGREE.verify(log::checkReplicas);
         }
         withLeader(SimulatedLeader::checkNothingMissed);
     }
 
     /** The same leader must catch up with everything that the planner has missed. */
-    private void recoverFromPlannerBug() {
+    private void recoverFromPlannerOutage() {
         SimulatedLeader current = leader.orElseThrow();
-        assertThat(current.skippedPlanners()).hasSize(1);
-        plannerBug.fix();
+        Invariant.PLANNER_RECOVERS.verify(() -> assertThat(current.skippedPlanners()).hasSize(1));
+        plannerOutage.fix();
         timeline.runUntil(timeline.now() + MAX_PLANNER_BACKOFF_MILLIS + CHECK_INTERVAL_MILLIS);
-        assertThat(current.skippedPlanners()).isEmpty();
+        Invariant.PLANNER_RECOVERS.verify(() -> assertThat(current.skippedPlanners()).isEmpty());
         converge();
     }
 
@@ -379,8 +386,8 @@ final class Simulation {
         return trace;
     }
 
-    PlannerBug plannerBug() {
-        return plannerBug;
+    PlannerOutage plannerOutage() {
+        return plannerOutage;
     }
 
     FaultMix faults() {
@@ -442,10 +449,6 @@ final class Simulation {
 
     SimulatedShares shares() {
         return shares;
-    }
-
-    String traceOutput() {
-        return trace.toString();
     }
 
     ReplicatedLog log() {

@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.mure.manager.planning.Planner;
@@ -12,27 +10,23 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
-import java.util.stream.Stream;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/**
- * Simulates histories with a lasting exception in each skippable planner. {@code -Dmure.sim.skipped=N} sets how many
- * per planner.
- */
+/** Simulates histories with a lasting exception in each skippable planner. */
 @Tag("long")
 @Tag("services")
 class SkippedPlannerSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.skipped", 3);
-    private static final int MAX_EXTRA_HISTORIES = 20;
     private static final Logger FAILURE_LOG = (Logger) LoggerFactory.getLogger(ContainedFailures.class);
 
-    private int replacements;
+    private static final List<String> PLANNERS =
+            Planners.inOrder(() -> "").stream().filter(SkippablePlanner.class::isInstance).map(Planner::name).toList();
+    private static final String REPLACED_WITHOUT = "failed task replaced without ";
 
     /** Every retry would log a stack trace. */
     @BeforeAll
@@ -45,34 +39,28 @@ class SkippedPlannerSimulationTest {
         FAILURE_LOG.setLevel(null);
     }
 
-    static Stream<String> skippablePlanners() {
-        return Planners.inOrder(() -> "").stream().filter(SkippablePlanner.class::isInstance).map(Planner::name);
+    static List<String> goals() {
+        return PLANNERS.stream().map(planner -> REPLACED_WITHOUT + planner).toList();
     }
 
-    @ParameterizedTest
-    @MethodSource("skippablePlanners")
-    void invariantsHoldAndTasksAreStillReplaced(String planner) {
-        // Any change of the planners changes the histories, and not every history has a task that fails.
-        for (long seed = 1; seed <= HISTORIES + (replacements == 0 ? MAX_EXTRA_HISTORIES : 0); seed++) {
-            run(planner, seed);
-        }
-        assertThat(replacements).as("failed tasks that were replaced without the planner").isPositive();
+    @Test
+    void invariantsHoldAndTasksAreStillReplaced() {
+        SimulationKind.SKIPPED.runner().test();
     }
 
-    private void run(String planner, long seed) {
-        Simulation simulation = new Simulation(seed, false, seed % 4 == 0);
-        // The bug is there from the start, or appears when the planner has work in progress.
-        simulation.timeline().after(seed % 3 * 900, () -> simulation.plannerBug().breakPlanner(planner));
+    static void run(long seed, boolean traced) {
+        // Each history runs once for every planner.
+        String planner = PLANNERS.get(Math.floorMod(seed, PLANNERS.size()));
+        long history = Math.ceilDiv(seed, PLANNERS.size());
+        Simulation simulation = new Simulation(history, traced, history % 4 == 0);
+        // The outage is there from the start, or begins when the planner has work in progress.
+        simulation.timeline().after(history % 3 * 900, () -> simulation.plannerOutage().breakPlanner(planner));
         simulation.log().addListener((before, _, transaction) -> {
-            if (simulation.plannerBug().isActive() && replacesFailedTask(before, transaction)) {
-                replacements++;
+            if (simulation.plannerOutage().isActive() && replacesFailedTask(before, transaction)) {
+                Coverage.record(REPLACED_WITHOUT + planner);
             }
         });
-        try {
-            simulation.run();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("history " + seed + " failed without " + planner + ": " + e.getMessage(), e);
-        }
+        simulation.run();
     }
 
     private static boolean replacesFailedTask(ClusterState before, Transaction transaction) {

@@ -1,40 +1,28 @@
 package dev.mure.manager.simulator;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.planning.rollout.Rollback;
-import dev.mure.manager.planning.rollout.RollbackTargets;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Node;
-import dev.mure.v1.Revision;
-import dev.mure.v1.Rollout;
-import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates a worker whose tasks need up to 30 minutes to stop, through updates, rollbacks, drains and elections. Every
- * release is good. {@code -Dmure.sim.workers=N} sets the number of histories, and {@code -Dmure.seed=N} the seed of the
- * first. {@code -Dmure.sim.seed=N} replays one history with a readable trace.
+ * release is good.
  */
 @Tag("random")
 class SlowStopSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.workers", 20);
-    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
     private static final String SERVICE = "worker";
     private static final int ACTIONS = 10;
     /** Enough for an election, or for a decision to reach an agent. */
@@ -42,26 +30,11 @@ class SlowStopSimulationTest {
 
     @Test
     void noAbandonedReleaseStartsAndNoWaitFails() {
-        Long singleSeed = Long.getLong("mure.sim.seed");
-        if (singleSeed != null) {
-            int _ = run(singleSeed, true);
-        } else {
-            assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).map(seed -> run(seed, false)).sum())
-                    .as("tasks whose release was abandoned while they waited").isPositive();
-        }
+        SimulationKind.WORKERS.runner().test();
     }
 
-    private static int run(long seed, boolean traced) {
-        Simulation simulation = Simulation.ofPlainCluster(seed, traced);
-        try {
-            Operator operator = new Operator(simulation);
-            operator.run();
-            return operator.abandoned.size();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("-Dmure.sim.seed=" + seed + ": " + e.getMessage(), e);
-        } finally {
-            System.out.print(simulation.traceOutput());
-        }
+    static void run(long seed, boolean traced) {
+        new Operator(Simulation.ofPlainCluster(seed, traced)).run();
     }
 
     private static final class Operator {
@@ -111,18 +84,14 @@ class SlowStopSimulationTest {
         }
 
         private void act(String nextImage) {
-            boolean updating = state().rollout(SERVICE).filter(RolloutStates::isUnfinishedUpdate).isPresent();
+            boolean updating = state().rollout(SERVICE).filter(ObservedRollouts::isUnfinishedUpdate).isPresent();
             long revision = state().service(SERVICE).orElseThrow().getRevision();
             switch (random.nextInt(5)) {
                 case 0 -> simulation.changeLeader();
                 case 1 -> toggleDrain();
                 case 2 -> {
                     if (updating) {
-                        simulation.leader().orElseThrow().decideForUser((state, now) -> {
-                            Service service = state.service(SERVICE).orElseThrow();
-                            Revision target = new RollbackTargets(state, service).manualTarget().orElseThrow();
-                            return Rollback.manuallyTo(state, service, target, false, now);
-                        });
+                        simulation.rollBack(SERVICE);
                         recordAbandoned(revision);
                     }
                 }
@@ -159,11 +128,13 @@ class SlowStopSimulationTest {
         private void watch(long millis) {
             for (long passed = 0; passed < millis; passed += STEP_MILLIS) {
                 simulation.advance(STEP_MILLIS);
-                assertThat(abandoned.stream().filter(next -> next.started).map(next -> next.task.getId()))
-                        .as("started tasks of abandoned releases").isEmpty();
-                assertThat(state().rollout(SERVICE).filter(RolloutStates::isPaused).map(Rollout::getMessage)).isEmpty();
-                assertThat(containers().filter(container -> container.isAlive() && !container.stopping).count())
-                        .as("workers that accept jobs").isGreaterThanOrEqualTo(replicas - parallelism);
+                abandoned.forEach(next -> Invariant.ABANDONED_NEVER_STARTS.check(!next.started,
+                        "a task of an abandoned release starts", next.task));
+                state().rollout(SERVICE).ifPresent(rollout -> Invariant.SLOW_STOP_FAILS_NOTHING
+                        .check(!ObservedRollouts.isPaused(rollout), "a good release is paused", rollout));
+                long accepting = containers().filter(container -> container.isAlive() && !container.stopping).count();
+                Invariant.DISRUPTION_BUDGET.check(accepting >= replicas - parallelism, "too few workers accept jobs",
+                        accepting);
             }
             simulation.withLeader(SimulatedLeader::checkNothingMissed);
         }

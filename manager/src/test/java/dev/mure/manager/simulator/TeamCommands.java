@@ -31,10 +31,12 @@ import dev.mure.v1.OperatorRole;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.UpdateConfig;
@@ -153,6 +155,11 @@ final class TeamCommands {
 
     /** @param to the number of a deployment; 0 for the default */
     void rollBackStack(long to, boolean fromCi) {
+        for (StackDeployment deployment : SimulatedSite.stack(simulation.log().state()).getHistoryList()) {
+            if (deployment.getNumber() == to) {
+                oracle.expectTarget(deployment.getMessage());
+            }
+        }
         run("stack rollback --to " + to + (fromCi ? ", from CI" : ""),
                 to == 0 ? Command.STACK_ROLLBACK : Command.STACK_ROLLBACK_TO,
                 StackDecisions.rollBack(SimulatedSite.STACK, to, fromCi ? Optional.of(CI_KEY) : Optional.empty(),
@@ -166,6 +173,11 @@ final class TeamCommands {
 
     /** @param to the number of a revision; 0 for the default */
     private void rollBackService(String service, long to, boolean keepContent, Command kind) {
+        for (Revision revision : TeamOracle.revisions(simulation.log().state())) {
+            if (revision.getNumber() == to) {
+                oracle.expectTarget(revision.getTask().getContainer().getImage());
+            }
+        }
         run("service rollback --to " + to + (keepContent ? " --keep-content " : " ") + service, kind,
                 new RollbackService(
                         RollbackServiceRequest.newBuilder().setService(service).setToRevision(to)

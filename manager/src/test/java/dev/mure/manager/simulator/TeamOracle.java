@@ -1,8 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.operations.stack.StackDecisions;
-import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -67,7 +64,7 @@ final class TeamOracle {
         this.simulation = simulation;
         this.site = site;
         releases = new ReleaseOracle(simulation);
-        site.setObserver(releases::onRequest);
+        site.setObserver(request -> releases.onRequest(request, site.works(request.release())));
         simulation.log().addListener(this::onApplied);
     }
 
@@ -89,6 +86,11 @@ final class TeamOracle {
         return text.toString();
     }
 
+    /** Announces the build that the next request names with {@code --to}. */
+    void expectTarget(String build) {
+        releases.expectTarget(build);
+    }
+
     /** Announces the transaction of a request. */
     void expect(Command command, List<Mutation> mutations, List<String> warnings) {
         pendingWarnings = warnings;
@@ -103,7 +105,7 @@ final class TeamOracle {
     void onDeployment(ClusterState state, String migration, List<String> warnings, boolean setsContent) {
         dueMigrations.add(migration);
         if (!setsContent && isContentRolledBack(state)) {
-            check(warnings.stream()
+            Invariant.OLD_CONTENT_REPORTED.check(warnings.stream()
                     .anyMatch(warning -> warning.contains(SimulatedSite.SECRET + ", which was rolled back")),
                     "a deployment does not warn of content that was rolled back", warnings);
         }
@@ -113,15 +115,17 @@ final class TeamOracle {
     void checkExplanations(ClusterState state, List<Explanation> problems) {
         boolean reported = problems.stream().anyMatch(
                 problem -> problem.getCause().equals("file-outdated") && problem.getUrgency() != Urgency.URGENCY_NOTE);
-        check(reported || !isContentRolledBack(state), "explain does not report content that was rolled back",
-                problems);
+        if (isContentRolledBack(state)) {
+            Invariant.OLD_CONTENT_REPORTED.check(reported, "explain does not report content that was rolled back",
+                    problems);
+        }
     }
 
     private static boolean isContentRolledBack(ClusterState state) {
         String current = state.objectNamed(NamedObject.KindCase.SECRET, SimulatedSite.SECRET).orElseThrow().getId();
         Predicate<Revision> hasCurrent =
                 revision -> revision.getTask().getContainer().getSecrets(0).getSecretId().equals(current);
-        return !StackDecisions.isAnyInProgress(state) && revisions(state).stream().anyMatch(hasCurrent)
+        return !ObservedRollouts.isAnyStackChanging(state) && revisions(state).stream().anyMatch(hasCurrent)
                 && state.serviceByName(SimulatedSite.WEB).flatMap(state::currentRevision).filter(hasCurrent).isEmpty();
     }
 
@@ -150,8 +154,9 @@ final class TeamOracle {
             if (isRollingBack(after, web)) {
                 leftByRollback.add(was.get().getRevision());
             }
-            if (command == Command.EXACT_ROLLBACK && hasWorkingRelease(after)) {
-                check(!seenToFail.contains(next), "rule 2: a failing release is the default target", next);
+            if (command == Command.EXACT_ROLLBACK) {
+                Invariant.TARGET_NOT_BAD.check(!seenToFail.contains(next), "a failing release is the default target",
+                        next);
             }
         }
         if (SimulatedSite.databaseVersion(after) != SimulatedSite.databaseVersion(before)) {
@@ -160,6 +165,7 @@ final class TeamOracle {
         releases.onApplied(before, after, command);
         harm.onApplied(before, after, transaction, command, pendingWarnings);
         checkRejections(before, after, command);
+        checkPruning(before, after);
     }
 
     private void checkRejections(ClusterState before, ClusterState after, Command command) {
@@ -169,43 +175,59 @@ final class TeamOracle {
         // A deployment is rolled back as a whole, with what it has superseded and what was changed meanwhile.
         boolean withDeployment = deployment.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 && !deployment.getFailedService().equals(SimulatedSite.WEB);
-        boolean superseded = command == Command.DEPLOYMENT && StackDecisions.isAnyInProgress(before);
+        boolean superseded = command == Command.DEPLOYMENT && ObservedRollouts.isAnyStackChanging(before);
         if (!site.works(left) || requested || withDeployment || superseded) {
             revisions(after).stream()
                     .filter(revision -> revision.getTask().getContainer().getImage().equals(left.build()))
                     .forEach(revision -> rightlyRejected.add(revision.getNumber()));
+        } else if (releases.isSettled() && releases.isGood(left.build())
+                && !ObservedRollouts.isAnyStackChanging(after)) {
+            // The release has outlasted whatever could have rejected it.
+            revisions(before).stream().filter(revision -> !revision.getRejected())
+                    .forEach(revision -> rightlyRejected.remove(revision.getNumber()));
         }
         for (Revision revision : revisions(after)) {
-            SimulatedSite.Release release = SimulatedSite.release(after, revision);
-            check(!revision.getRejected() || !site.works(release) || rightlyRejected.contains(revision.getNumber()),
-                    "rule 2: a good release is rejected", release);
+            if (revision.getRejected()) {
+                SimulatedSite.Release release = SimulatedSite.release(after, revision);
+                Invariant.GOOD_RELEASE_NOT_REJECTED.check(
+                        !site.works(release) || rightlyRejected.contains(revision.getNumber()),
+                        "a good release is rejected", release);
+            }
         }
     }
 
     static boolean isRollingBack(ClusterState state, Service service) {
         return state.rollout(service.getId()).filter(
-                rollout -> RolloutStates.isRollback(rollout) && rollout.getToRevision() == service.getRevision())
+                rollout -> ObservedRollouts.isRollback(rollout) && rollout.getToRevision() == service.getRevision())
                 .isPresent();
     }
 
     static boolean startsStackRollback(ClusterState before, ClusterState after, Command command) {
         StackRollout was = SimulatedSite.deployment(before);
         StackRollout now = SimulatedSite.deployment(after);
-        return StackStates.isRollback(now) && (!StackStates.isRollback(was) || was.getIndex() != now.getIndex()
-                || command == Command.STACK_ROLLBACK || command == Command.STACK_ROLLBACK_TO);
+        return ObservedRollouts.isRollback(now)
+                && (!ObservedRollouts.isRollback(was) || was.getIndex() != now.getIndex()
+                        || command == Command.STACK_ROLLBACK || command == Command.STACK_ROLLBACK_TO);
     }
 
     private void checkMigration(ClusterState state, Task task) {
         if (state.serviceByName(SimulatedSite.MIGRATE).filter(job -> job.getId().equals(task.getServiceId()))
                 .isPresent() && startedMigrations.add(task.getId())) {
-            String image = CapacityInvariant.spec(state, task).getContainer().getImage();
-            check(dueMigrations.remove(image), "a migration runs without a deployment", image);
+            String image = ObservedTasks.spec(state, task).getContainer().getImage();
+            Invariant.MIGRATION_RUNS_ONCE.check(dueMigrations.remove(image), "a migration runs without a deployment",
+                    image);
         }
     }
 
-    /** True if a retained revision has a build that has served visitors. */
-    boolean hasWorkingRelease(ClusterState state) {
-        return revisions(state).stream().anyMatch(revision -> site.hasServed(SimulatedSite.release(state, revision)));
+    /** Every history begins with a release that serves visitors. */
+    private void checkPruning(ClusterState before, ClusterState after) {
+        if (revisions(before).stream().anyMatch(old -> after.revision(old.getServiceId(), old.getNumber()).isEmpty())) {
+            List<SimulatedSite.Release> retained =
+                    revisions(after).stream().map(revision -> SimulatedSite.release(after, revision)).toList();
+            Invariant.GOOD_RELEASE_RETAINED.check(retained.stream().anyMatch(site::hasServed),
+                    "no retained release has served a visitor", retained);
+            releases.checkRetained(retained.stream().map(SimulatedSite.Release::build).toList());
+        }
     }
 
     static Collection<Revision> revisions(ClusterState state) {
@@ -216,24 +238,24 @@ final class TeamOracle {
     /** Notes the releases that visitors have seen fail, and checks that none of them is stable. */
     void checkFailingReleases() {
         ClusterState state = simulation.log().state();
-        long end = simulation.timeline().now() - NOTICE_MILLIS;
-        if (site.databaseDownMillis() < end - 3 * MINUTE_MILLIS) {
-            List<SimulatedSite.Request> failures = failuresBefore(end);
-            for (Revision revision : revisions(state)) {
-                if (failures.stream().filter(request -> request.revision() == revision.getNumber())
-                        .count() >= CLEAR_EVIDENCE) {
-                    failedSpecs.add(revision.getTask());
-                    seenToFail.add(SimulatedSite.release(state, revision));
-                    // A rollback has decided already whether the release is bad or, by rule 4, only the content.
-                    if (!leftByRollback.contains(revision.getNumber())) {
-                        releases.onSeenToFail(revision.getTask().getContainer().getImage());
-                    }
+        List<SimulatedSite.Request> failures = failuresBefore(simulation.timeline().now() - NOTICE_MILLIS);
+        Collection<Revision> revisions = revisions(state);
+        for (Revision revision : revisions) {
+            if (!failures.isEmpty() && failures.stream().filter(request -> request.revision() == revision.getNumber())
+                    .count() >= CLEAR_EVIDENCE) {
+                failedSpecs.add(revision.getTask());
+                seenToFail.add(SimulatedSite.release(state, revision));
+                // A rollback has decided already whether the release is bad or, by rule 4, only the content.
+                if (!leftByRollback.contains(revision.getNumber())) {
+                    releases.onSeenToFail(revision.getTask().getContainer().getImage());
                 }
             }
         }
-        for (Revision revision : revisions(state)) {
-            check(!revision.getStable() || revision.getRejected() || !failedSpecs.contains(revision.getTask()),
-                    "rule 2: a failing release is stable", SimulatedSite.release(state, revision));
+        for (Revision revision : revisions) {
+            if (failedSpecs.contains(revision.getTask())) {
+                Invariant.FAILING_RELEASE_NOT_STABLE.check(!revision.getStable() || revision.getRejected(),
+                        "a failing release is stable", revision.getNumber());
+            }
         }
     }
 
@@ -241,26 +263,30 @@ final class TeamOracle {
     void checkOutcome(StackView stack) {
         long end = simulation.timeline().now() - 10_000;
         SimulatedSite.Release release = SimulatedSite.currentRelease(simulation.log().state()).orElseThrow();
-        boolean failed = site.databaseDownMillis() < end - 3 * MINUTE_MILLIS
-                && failuresBefore(end).stream().filter(request -> request.release().equals(release)).count() >= 5;
-        check(!failed || stack.getServicesList().stream().anyMatch(service -> !service.getFailedRequests().isEmpty()),
-                "rule 2: a failing release is reported as a success", release);
+        if (failuresBefore(end).stream().filter(request -> request.release().equals(release)).count() >= 5) {
+            Invariant.FAILURE_REPORTED.check(
+                    stack.getServicesList().stream().anyMatch(service -> !service.getFailedRequests().isEmpty()),
+                    "a failing release is reported as a success", release);
+        }
     }
 
     /** Checks the release that an explanation's command has made current. */
     void checkRecommended(SimulatedSite.Release release) {
-        check(!releases.wasSeenToFail(release.build()), "rule 2: a failing release is recommended", release);
+        Invariant.TARGET_NOT_BAD.check(!releases.wasSeenToFail(release.build()), "a failing release is recommended",
+                release);
     }
 
-    /** Returns the requests that broken builds got in half a minute. */
+    /**
+     * Returns the requests that broken builds got in half a minute. Returns none if one of them shares a minute with an
+     * outage of the database, because such a minute does not count.
+     */
     private List<SimulatedSite.Request> failuresBefore(long endMillis) {
-        return site.lastTenMinutes().stream().filter(request -> request.atMillis() > endMillis - MINUTE_MILLIS / 2
-                && request.atMillis() <= endMillis && site.isBroken(request.release().build())).toList();
-    }
-
-    static void check(boolean holds, String rule, Object subject) {
-        if (!holds) {
-            throw new AssertionError(rule + "\n" + subject);
+        long startMillis = endMillis - MINUTE_MILLIS / 2;
+        if (site.databaseDownMillis() >= startMillis - MINUTE_MILLIS) {
+            return List.of();
         }
+        return site.lastTenMinutes().reversed().stream().takeWhile(request -> request.atMillis() > startMillis)
+                .filter(request -> request.atMillis() <= endMillis && site.isBroken(request.release().build()))
+                .toList();
     }
 }

@@ -6,13 +6,14 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.Collection;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Optional line-by-line log of a simulation, and the concise form in which it and failures show objects. */
 public final class Trace {
 
-    private final StringBuilder lines = new StringBuilder();
     private final boolean enabled;
     private final Timeline timeline;
 
@@ -23,13 +24,18 @@ public final class Trace {
 
     public void log(Supplier<String> line) {
         if (enabled) {
-            lines.append("%9d ".formatted(timeline.now())).append(line.get()).append('\n');
+            System.out.printf("%9d %s%n", timeline.now(), line.get());
         }
     }
 
-    @Override
-    public String toString() {
-        return lines.toString();
+    /** Formats a subject of a failed check. */
+    static String describe(@Nullable Object subject) {
+        return switch (subject) {
+            case Task task -> task(task);
+            case Rollout rollout -> rollout(rollout);
+            case Collection<?> all -> all.stream().map(Trace::describe).toList().toString();
+            case null, default -> String.valueOf(subject).replaceAll("\\s+", " ");
+        };
     }
 
     public static String state(TaskState state) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks on random histories that no node is overcommitted (I14) and that no task stays pending although a node could
+ * Checks on random histories that no node is overcommitted and that no task stays pending although a node could
  * run it. All usage is recomputed from the tasks, independently of the node loads cached in the state.
  */
 @Tag("long")
@@ -134,14 +134,16 @@ class PlacementHistoryTest {
                 .filter(other -> !takesOver(task, other))
                 .flatMap(other -> ports(state, other))
                 .noneMatch(ports::contains);
+        boolean isNewReplica =
+                state.task(task.getPredecessorId()).filter(old -> old.getNodeId().equals(node.getId())).isEmpty();
         return node.getAvailability() == Availability.ACTIVE
                 && (!constrained || isInZoneA(node))
                 && portsFree
                 && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isHeldBack) <= 4 * CPU
-                && (constrained || !isAwaited(state, node));
+                && (constrained || !isNewReplica || !isAwaited(state, node));
     }
 
-    /** True if a task of "picky" has no other node, and lacks only CPUs there. */
+    /** True if a task of "picky" has no other node, and lacks only CPUs there. No new replica then gets them. */
     private static boolean isAwaited(ClusterState state, Node node) {
         return state.nodes().stream().filter(PlacementHistoryTest::isInZoneA).toList().equals(List.of(node))
                 && state.unassignedTasks().stream().anyMatch(task -> task.getServiceId().equals("picky")

@@ -6,8 +6,8 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.SkippablePlanner;
 import java.util.List;
 
-/** Makes one skippable planner throw under every leader, until the bug is fixed. */
-final class PlannerBug {
+/** Injects a fault that leaders must survive: one skippable planner throws under every leader, until it is fixed. */
+final class PlannerOutage {
 
     private String broken = "";
     private boolean active;

@@ -1,0 +1,50 @@
+package dev.mure.manager.simulator;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** The tasks that {@code service ps} lists for one replica, oldest first. */
+record ObservedSlot(Id id, List<Task> tasks) {
+    record Id(String serviceId, int number) {}
+
+    static ObservedSlot of(ClusterState state, String serviceId, int number) {
+        return new ObservedSlot(new Id(serviceId, number), state.tasksOfSlot(serviceId, number));
+    }
+
+    static List<ObservedSlot> existingOf(ClusterState state, String serviceId) {
+        return state.tasksOfService(serviceId).stream().filter(ObservedSlot::isKept).map(Task::getSlot).distinct()
+                .map(number -> of(state, serviceId, number)).toList();
+    }
+
+    int number() {
+        return id.number();
+    }
+
+    /** False once the slot has been scaled away. */
+    boolean exists() {
+        return tasks.stream().anyMatch(ObservedSlot::isKept);
+    }
+
+    List<Task> desiredTasks() {
+        return tasks.stream().filter(TaskStates::isDesired).toList();
+    }
+
+    List<Task> otherTasks(Task task) {
+        return tasks.stream().filter(other -> !other.getId().equals(task.getId())).toList();
+    }
+
+    /** Returns the task that was given up last, for a slot without desired tasks. */
+    Optional<Task> lastDesired() {
+        return tasks.reversed().stream().filter(ObservedSlot::isKept)
+                .max(Comparator.comparingLong(task -> task.getDesired().getVersion()));
+    }
+
+    private static boolean isKept(Task task) {
+        return task.getDesired().getState() != TaskState.TASK_STATE_REMOVE;
+    }
+}

@@ -1,0 +1,46 @@
+package dev.mure.manager.simulator;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** The seeded simulations. The property {@code mure.sim.NAME}, in lower case, sets the number of a test's histories. */
+enum SimulationKind {
+    HISTORIES(100), TEAMS(30), MOVES(120), BINDS(30), ARRIVALS(40), WORKERS(20), RESUMES(12), PROVISIONAL(20),
+    SKIPPED(36);
+
+    private final int defaultCount;
+
+    SimulationKind(int defaultCount) {
+        this.defaultCount = defaultCount;
+    }
+
+    int defaultCount() {
+        return defaultCount;
+    }
+
+    SimulationRunner runner() {
+        SimulationRunner.History history = switch (this) {
+            case HISTORIES -> SimulationTest::run;
+            case TEAMS -> TeamSimulationTest::run;
+            case MOVES -> MoveSimulationTest::run;
+            case BINDS -> BindMountSimulationTest::run;
+            case ARRIVALS -> ExistingVolumesSimulationTest::run;
+            case WORKERS -> SlowStopSimulationTest::run;
+            case RESUMES -> ResumeSimulationTest::run;
+            case PROVISIONAL -> ProvisionalHealthSimulationTest::run;
+            case SKIPPED -> SkippedPlannerSimulationTest::run;
+        };
+        List<String> goals = new ArrayList<>(switch (this) {
+            case MOVES -> MoveSimulationTest.goals();
+            case SKIPPED -> SkippedPlannerSimulationTest.goals();
+            default -> List.<String>of();
+        });
+        for (Invariant invariant : Invariant.values()) {
+            if (invariant.exercisedBy() == this) {
+                goals.add(invariant.name());
+            }
+        }
+        return new SimulationRunner(name().toLowerCase(Locale.ROOT), defaultCount, goals, history);
+    }
+}

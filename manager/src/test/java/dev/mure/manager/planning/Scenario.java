@@ -470,6 +470,12 @@ public final class Scenario {
         return this;
     }
 
+    /** Lets several events happen before the planners run, as on a busy leader. */
+    public Scenario atOnce(Runnable events) {
+        leader.batch(events);
+        return this;
+    }
+
     /** Advances time without running the planners. */
     public Scenario advanceWithoutLeader(long millis) {
         leader.advanceWithoutPlanning(millis);

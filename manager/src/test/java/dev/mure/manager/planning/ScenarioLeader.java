@@ -33,6 +33,7 @@ final class ScenarioLeader {
     private long wallSecondsAtZero = 1_700_000_000L;
     private int lastId;
     private int planCount;
+    private boolean batching;
     private Failover failover = new Failover(-1, 0, 0);
 
     ScenarioLeader() {
@@ -52,7 +53,17 @@ final class ScenarioLeader {
     }
 
     void commit(List<Mutation> mutations) {
-        plan(apply(mutations));
+        Changes changes = apply(mutations);
+        if (!batching) {
+            plan(changes);
+        }
+    }
+
+    void batch(Runnable events) {
+        batching = true;
+        events.run();
+        batching = false;
+        plan(Changes.everything(state));
     }
 
     private void plan(Changes changes) {

@@ -1,4 +1,7 @@
-"""The web application and the job of QueueWorkerIT. The test observes and controls both through Redis."""
+"""The web application and the job of QueueWorkerIT. The test observes and controls both through Redis.
+
+BackendReleasesIT runs `counter`.
+"""
 import os
 import select
 import time
@@ -49,3 +52,12 @@ def web():
         await_gate("crash")
         raise RuntimeError("this release is broken")
     return respond
+
+
+def counter(request, start_response):
+    """Counts visits in Redis. The broken release passes its health check, and fails all other requests."""
+    if request["PATH_INFO"] != "/healthz":
+        with redis.Redis("redis", socket_timeout=2) as database:
+            database.incrby("visits", "one" if RELEASE == "broken" else 1)
+    start_response("200 OK", [])
+    return [f"release {RELEASE}".encode()]

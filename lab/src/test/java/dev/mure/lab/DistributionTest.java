@@ -77,7 +77,7 @@ class DistributionTest {
         assertThat(new String(launcher.getErrorStream().readAllBytes(), UTF_8).strip())
                 .matches(warns ? "mure: the training run above was incomplete.*" : "");
         assertThat(launcher.waitFor()).isZero();
-        assertThat(home.resolve("lib").toFile().list((_, name) -> name.contains(".aot"))).hasSize(3);
+        assertThat(home.resolve("lib").toFile().list((directory, name) -> name.contains(".aot"))).hasSize(3);
     }
 
     private static void install(Path home, Path jdk) throws IOException {

@@ -97,18 +97,21 @@ final class SlotSwaps {
 
     /**
      * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
-     * one.
+     * one. A {@link Probation} forbids such stops too, and a {@link HealthHold} keeps the old tasks with either order.
      *
      * @param quietSlots the number of slots that the transitions omit
-     * @param swapsHeld true if a {@link Probation} forbids such stops too
-     * @param held true if a {@link HealthHold} keeps the old tasks, with either order
      */
-    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, boolean swapsHeld,
-            boolean held) {
+    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, SlotTimeline.Rules timing) {
         boolean advancing = progress.isAdvancing();
+        boolean swapsHeld = timing.probation().holdsSwaps();
+        boolean held = timing.isHeld();
         DisruptionBudget budget = new DisruptionBudget(state, service,
                 transitions.stream().map(SlotTransition::slot).toList(), quietSlots, nowMillis);
-        int stopsLeft = budget.remaining();
+        // A slot can get its lane past a full first batch, if its old task did not run or another slot's node was away.
+        List<Long> unprovenUntil = transitions.stream().filter(transition -> !transition.isDirty())
+                .map(transition -> progress.timelineOf(transition, timing).inFirstBatchUntil())
+                .filter(until -> until > nowMillis).toList();
+        int stopsLeft = Math.min(budget.remaining(), policy.lanes() - unprovenUntil.size());
         long surgesLeft = policy.lanes() - transitions.stream().filter(SlotTransition::runsAlongside).count();
         for (SlotTransition transition : transitions) {
             if (!progress.started(transition.number())) {
@@ -130,6 +133,7 @@ final class SlotSwaps {
                 boolean withinBudget = stopsLeft > 0 || !transition.isRunning();
                 if (!withinBudget && transition.isReadyToSwap()) {
                     budget.growsAtMillis().ifPresent(this::wakeAt);
+                    unprovenUntil.stream().min(Long::compare).ifPresent(this::wakeAt);
                 }
                 boolean stopped = swap(transition, slot, advancing && withinBudget && !swapsHeld && !held);
                 if (stopped) {

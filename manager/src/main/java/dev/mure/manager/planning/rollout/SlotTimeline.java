@@ -223,6 +223,15 @@ public final class SlotTimeline {
         return Math.max(delayEndsAt(), rules.firstBatch.holdsLaneUntil(progress, newTask));
     }
 
+    /**
+     * Returns the time until which the slot's new task takes up a place in the first batch: 0 if it takes up none, and
+     * {@link #UNKNOWN} until the slot has settled.
+     */
+    long inFirstBatchUntil() {
+        boolean starting = rules.firstBatch.waitMillis(progress) > 0 && progress.getSettledClockMillis() == 0;
+        return starting ? UNKNOWN : rules.firstBatch.holdsLaneUntil(progress, newTask);
+    }
+
     /** Estimates how long the first batch's wait lasts after the new task has become healthy; 0 if it does not. */
     public long expectedHoldMillis() {
         return Math.max(0, rules.firstBatch.waitMillis(progress) - rules.expectedMinHealthyMillis());

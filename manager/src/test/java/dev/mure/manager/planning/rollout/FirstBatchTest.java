@@ -13,6 +13,7 @@ import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.Share;
 import dev.mure.v1.TaskSpec;
@@ -188,6 +189,25 @@ class FirstBatchTest {
         assertThat(web.update("v2").settle().countRunning("v2")).isEqualTo(3);
         assertThat(web.settleFor(4_900).countRunning("v1")).isEqualTo(1);
         assertThat(web.settleFor(100).countRunning("v2")).isEqualTo(4);
+    }
+
+    @Test
+    void anOldTaskThatHasComeUpSinceItsSlotStartedWaitsToo() {
+        Scenario web = Scenario.nodes(3).create("hang", 2).settle().update("hang2").settle();
+        web.observe(1, TaskState.TASK_STATE_RUNNING).observe(web.oldest(2), TaskState.TASK_STATE_RUNNING).settle();
+
+        assertThat(web.advance(4_999).slot(2)).isEqualTo("hang running/running, hang2 ready/ready");
+        assertThat(web.advance(1).slot(2)).startsWith("hang shutdown/running");
+    }
+
+    @Test
+    void aSlotWhoseNodeReturnsDoesNotEnlargeTheFirstBatch() {
+        Scenario web = Scenario.nodes(2).createGlobal("v1").settleFor(5_000).maxUnavailable(2).update("v2");
+        web.availability("n1", Node.Availability.PAUSE).observe(2, TaskState.TASK_STATE_READY);
+        web.availability("n1", Node.Availability.ACTIVE);
+
+        assertThat(web.settleFor(4_900).countRunning("v1")).isEqualTo(1);
+        assertThat(web.settleFor(100).countRunning("v2")).isEqualTo(2);
     }
 
     @Test

@@ -181,7 +181,7 @@ final class RolloutRound {
         shares.requeueLostSlots();
         shares.followScaling();
         shares.enforceStartFirst();
-        swaps.advance(transitions, active.omitted(), shares, timing);
+        swaps.advance(transitions, active.omitted(), shares, probation.holdsSwaps(), timing);
         for (SlotTransition transition : SlotTransition.waitingForNode(state, service, active.slots())) {
             swaps.cancelIfNotStarted(transition);
         }

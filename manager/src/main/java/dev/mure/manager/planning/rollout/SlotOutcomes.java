@@ -169,7 +169,7 @@ final class SlotOutcomes {
     /**
      * Settles a slot whose new task is healthy or has failed. If the new task failed while the old one was supposed to
      * serve, the slot settles only once a task is actually running, because an earlier swap may have left it without
-     * one. A tolerated failure does not settle the slot.
+     * one. Neither a tolerated failure nor the removal of the new task's node settles the slot.
      */
     private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
             Plan.Builder plan) {
@@ -181,7 +181,8 @@ final class SlotOutcomes {
             }
         } else if (!transition.terminatedSuccessors().isEmpty()) {
             Task terminated = transition.terminatedSuccessors().getFirst();
-            if (!terminated.getId().equals(slot.getLastInfrastructureTaskId())) {
+            if (!terminated.getId().equals(slot.getLastInfrastructureTaskId())
+                    && terminated.getStatus().getState() != TaskState.TASK_STATE_ORPHANED) {
                 long runningSince = terminated.getStatus().getRunningClockMillis();
                 progress.settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(),
                         policy);

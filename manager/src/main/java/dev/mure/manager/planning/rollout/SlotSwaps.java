@@ -97,13 +97,14 @@ final class SlotSwaps {
 
     /**
      * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
-     * one. A {@link Probation} forbids such stops too, and a {@link HealthHold} keeps the old tasks with either order.
+     * one. A {@link HealthHold} keeps the old tasks with either order.
      *
      * @param quietSlots the number of slots that the transitions omit
+     * @param swapsHeld true if a {@link Probation} forbids such stops too
      */
-    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, SlotTimeline.Rules timing) {
+    void advance(List<SlotTransition> transitions, int quietSlots, ShareStages shares, boolean swapsHeld,
+            SlotTimeline.Rules timing) {
         boolean advancing = progress.isAdvancing();
-        boolean swapsHeld = timing.probation().holdsSwaps();
         boolean held = timing.isHeld();
         DisruptionBudget budget = new DisruptionBudget(state, service,
                 transitions.stream().map(SlotTransition::slot).toList(), quietSlots, nowMillis);

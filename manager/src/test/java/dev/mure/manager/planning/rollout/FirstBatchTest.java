@@ -211,6 +211,16 @@ class FirstBatchTest {
     }
 
     @Test
+    void theReplacementOfANewTaskWhoseNodeWasRemovedProvesItself() {
+        Scenario web = running(2, Order.STOP_FIRST).update("hang").settle();
+        String node = web.newest(1).getNodeId();
+        web.nodeDown(node).removeNode(node).settle().observe(1, TaskState.TASK_STATE_RUNNING);
+
+        assertThat(web.settleFor(4_900).countRunning("v1")).isEqualTo(1);
+        assertThat(web.settleFor(100).countRunning("v1")).isZero();
+    }
+
+    @Test
     void theNextSlotProvesItselfAfterAToleratedFailure() {
         Scenario web = running(4, Order.STOP_FIRST).updatePolicy(update -> update.setMaxFailureRatio(0.25f));
 

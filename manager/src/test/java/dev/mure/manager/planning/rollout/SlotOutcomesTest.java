@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.UpdateConfig.FailureAction;
@@ -63,6 +64,13 @@ class SlotOutcomesTest {
         web.observe(1, TASK_STATE_FAILED);
 
         assertThat(web.update()).startsWith("paused");
+    }
+
+    @Test
+    void aFailureKeepsTheReasonThatTheAgentHasReported() {
+        Scenario web = running(1).update("v2").settle().crash(1, ErrorReason.Code.OUT_OF_MEMORY);
+
+        assertThat(web.rollout().getFailure().getErrorReason().getCode()).isEqualTo(ErrorReason.Code.OUT_OF_MEMORY);
     }
 
     // ---- settling

@@ -157,7 +157,7 @@ final class TeamCommands {
     void rollBackStack(long to, boolean fromCi) {
         for (StackDeployment deployment : SimulatedSite.stack(simulation.log().state()).getHistoryList()) {
             if (deployment.getNumber() == to) {
-                oracle.expectTarget(deployment.getMessage());
+                oracle.expectTarget(deployment);
             }
         }
         run("stack rollback --to " + to + (fromCi ? ", from CI" : ""),

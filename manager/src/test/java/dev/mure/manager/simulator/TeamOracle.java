@@ -8,6 +8,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
+import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackView;
 import dev.mure.v1.Task;
@@ -16,8 +17,10 @@ import dev.mure.v1.Transaction;
 import dev.mure.v1.Urgency;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -56,6 +59,8 @@ final class TeamOracle {
     /** The revisions that ran with a wrong password, or that the team has left on purpose. */
     private final Set<Long> rightlyRejected = new HashSet<>();
     private final Set<Long> leftByRollback = new HashSet<>();
+    /** The builds that have replaced a deployment's own before it completed, by the deployment's index. */
+    private final Map<Long, String> updatesByHand = new HashMap<>();
     private List<String> pendingWarnings = List.of();
     private Command pendingCommand = Command.NONE;
     private List<Mutation> pendingMutations = List.of();
@@ -89,6 +94,11 @@ final class TeamOracle {
     /** Announces the build that the next request names with {@code --to}. */
     void expectTarget(String build) {
         releases.expectTarget(build);
+    }
+
+    /** Announces the deployment that the next request names with {@code --to}. Its message is its build. */
+    void expectTarget(StackDeployment deployment) {
+        expectTarget(updatesByHand.getOrDefault(deployment.getRolloutIndex(), deployment.getMessage()));
     }
 
     /** Announces the transaction of a request. */
@@ -150,6 +160,12 @@ final class TeamOracle {
             SimulatedSite.Release next = SimulatedSite.currentRelease(after).orElseThrow();
             log("  web " + (isRollingBack(after, web) ? "returns" : "moves") + " to revision " + web.getRevision()
                     + ", " + next);
+            StackRollout deployment = SimulatedSite.deployment(before);
+            if (deployment.getState() == RolloutState.ROLLOUT_STATE_UPDATING && command == Command.OTHER) {
+                updatesByHand.put(deployment.getIndex(), next.build());
+            } else if (deployment.getState() == RolloutState.ROLLOUT_STATE_UPDATING && command == Command.NONE) {
+                updatesByHand.remove(deployment.getIndex());
+            }
             leftByRollback.remove(web.getRevision());
             if (isRollingBack(after, web)) {
                 leftByRollback.add(was.get().getRevision());

@@ -162,9 +162,9 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         checkFallback(service, before);
     }
 
-    /** A step still aims at a bad release if the last good one is beyond the scope. */
+    /** A step still aims at a bad release if the last good one is beyond the scope, unless the rollback returns to a whole deployment. */
     private void requireGoodTarget(StackStep step, StackRolloutOrBuilder rollback) throws RejectedException {
-        if (state.objectNamed(KindCase.STACK, scope.getStack())
+        if (rollback.getReturnsTo() == 0 && state.objectNamed(KindCase.STACK, scope.getStack())
                 .flatMap(stack -> RollbackTargets.forStep(new StackHistory(state, stack.getStack()), rollback, step))
                 .isPresent()) {
             throw denied("a deploy certificate could return only to an unproven or bad release: ask an admin to run"

@@ -221,7 +221,7 @@ public record RollbackTargets(ClusterState state, Service service) {
             StackStepOrBuilder step) {
         Optional<Revision> previous = previousRevision(history.state(), step);
         ServiceSpec spec = step.getBefore().getSpec();
-        if (previous.isEmpty() || rollout.getReturnsTo() > 0 || !(spec.hasGlobal() || spec.hasReplicated())) {
+        if (previous.isEmpty() || !(spec.hasGlobal() || spec.hasReplicated())) {
             return Optional.empty();
         }
         RollbackTargets targets = of(history.state(), previous.get());
@@ -233,7 +233,7 @@ public record RollbackTargets(ClusterState state, Service service) {
                 .revision(targets.service().getId(), step.getRevision()).filter(releases::isCurrent).isEmpty();
         Predicate<Revision> earlier = targets.goodUpTo(previous.get());
         Optional<Revision> returnedTo = targets.lastGood(earlier.and(releases::isCurrent)).filter(_ -> hasLeftStep);
-        if (returnedTo.isPresent() || releases.isGood(previous.get())) {
+        if (returnedTo.isPresent() || rollout.getReturnsTo() > 0 || releases.isGood(previous.get())) {
             return returnedTo;
         }
         // A completed deployment vouches for its release. A release without replicas had no chance to become good.

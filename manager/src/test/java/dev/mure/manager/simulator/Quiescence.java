@@ -108,7 +108,7 @@ final class Quiescence {
                 slots.stream().filter(
                         slot -> slot.desiredTasks().stream().anyMatch(task -> ObservedVolumes.awaitsMove(state, task)))
                         .toList();
-        boolean updateWaits = !fenced.isEmpty() && rollout.filter(ObservedRollouts::isInProgress).isPresent();
+        boolean updateWaits = updateAwaitsMove(state, service);
         rollout.filter(update -> ObservedRollouts.isInProgress(update) && !updateWaits)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
         boolean mayBeOutdated = rollout.filter(ObservedRollouts::isPaused).isPresent();
@@ -123,6 +123,12 @@ final class Quiescence {
                 problems.add(service.getId() + "." + slot.number() + " is not running, and has no explanation");
             }
         }
+    }
+
+    static boolean updateAwaitsMove(ClusterState state, Service service) {
+        return state.rollout(service.getId()).filter(ObservedRollouts::isInProgress).isPresent()
+                && state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> TaskStates.isDesired(task) && ObservedVolumes.awaitsMove(state, task));
     }
 
     /**

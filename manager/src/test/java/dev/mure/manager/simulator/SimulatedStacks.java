@@ -109,16 +109,17 @@ final class SimulatedStacks {
 
     /**
      * Adds the problems that remain at quiescence. A deployment may keep waiting while the update of one of its
-     * services is paused.
+     * services is paused, or waits for a move.
      */
     void inspect(ClusterState state, List<String> problems) {
         for (NamedObject stack : state.objects(KindCase.STACK)) {
-            boolean paused = stack.getStack().getRollout().getStepsList()
+            boolean waits = stack.getStack().getRollout().getStepsList()
                     .stream()
                     .map(StackStep::getServiceName)
                     .flatMap(name -> state.serviceByName(name).stream())
-                    .anyMatch(service -> state.rollout(service.getId()).filter(ObservedRollouts::isPaused).isPresent());
-            if (isDeploying(state) && !paused) {
+                    .anyMatch(service -> state.rollout(service.getId()).filter(ObservedRollouts::isPaused).isPresent()
+                            || Quiescence.updateAwaitsMove(state, service));
+            if (isDeploying(state) && !waits) {
                 problems.add("stack is still " + stack.getStack().getRollout().getState());
             }
         }

@@ -60,7 +60,8 @@ class ProvisionalHealthSimulationTest {
             if (!staysBroken) {
                 report(() -> false);
             }
-            advanceAndCheck(600_000);
+            // Enough for a start deadline and the rollback, but not for the progress deadline.
+            advanceAndCheck(480_000);
 
             RolloutState expected =
                     staysBroken ? RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED : RolloutState.ROLLOUT_STATE_COMPLETED;

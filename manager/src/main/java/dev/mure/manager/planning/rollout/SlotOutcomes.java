@@ -217,11 +217,14 @@ final class SlotOutcomes {
         progress.recordWaitUntil(timing.timelineOf(slot, Optional.of(task)).laneFreeAt(), policy);
     }
 
-    /** A slot that only waits for the disruption budget to stop its old task cannot become overdue. */
-    private static boolean isDeadlineRunning(SlotTransition transition, SlotProgress.Builder slot) {
-        boolean waitsForBudget = slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
-                && transition.isRunning();
-        return slot.getSettledClockMillis() == 0 && slot.getDeadlineClockMillis() != 0 && !waitsForBudget;
+    /**
+     * A stop-first slot cannot become overdue while it only waits for the disruption budget to stop its old task, or for
+     * the min-healthy time of a new task that passes its check.
+     */
+    private boolean isDeadlineRunning(SlotTransition transition, SlotProgress.Builder slot) {
+        boolean onlyWaits = slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
+                && transition.isRunning() && !timing.timelineOf(slot, transition.successor()).failsCheck();
+        return slot.getSettledClockMillis() == 0 && slot.getDeadlineClockMillis() != 0 && !onlyWaits;
     }
 
     /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
@@ -93,6 +94,18 @@ class ProvisionalHealthTest {
         assertThat(web.rollout().getFailure().getError()).endsWith("passed at first, and then failed");
         assertThat(web.countRunning("v1")).isEqualTo(oldTasks);
         assertThat(web.state().revision(web.service().getId(), 2).orElseThrow().getStable()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"STOP_FIRST", "START_FIRST"})
+    void aSlotWithinItsMinHealthyTimeFailsAtItsStartDeadline(Order order) {
+        web.create("v1", 1).updatePolicy(policy -> policy.setOrder(order).setMinHealthy(Durations.fromSeconds(2)));
+        web.settleFor(6_000).update("hang").settle();
+        report(web.newest(1), ProvisionalHealth.PASSING);
+        report(web.newest(1), ProvisionalHealth.FAILING);
+
+        assertThat(web.advance(311_999).rollout().hasFailure()).isFalse();
+        assertThat(web.advance(1).rollout().getFailure().getError()).endsWith("passed at first, and then failed");
     }
 
     @Test

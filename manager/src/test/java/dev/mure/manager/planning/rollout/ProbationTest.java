@@ -134,6 +134,17 @@ class ProbationTest {
     }
 
     @Test
+    void aFurtherFailureHoldsASwapThatBecomesDueWithIt() {
+        Scenario web = paused(update -> update.setParallelism(Share.newBuilder().setCount(2)));
+        set(web, SetRollout.newBuilder().setMaxFailureRatio(0.125f)).resume().observe(1, TaskState.TASK_STATE_RUNNING);
+
+        web.advance(5_000).atOnce(() -> web.observe(2, FAILED).observe(3, TaskState.TASK_STATE_READY));
+
+        assertThat(web.update()).startsWith("updating");
+        assertThat(web.slot(3)).startsWith("v1 running/running");
+    }
+
+    @Test
     void aNewRevisionDoesNotWait() {
         Scenario web = paused(update -> update).resume().settle();
 

@@ -202,6 +202,15 @@ final class TeamOracle {
             revisions(before).stream().filter(revision -> !revision.getRejected())
                     .forEach(revision -> rightlyRejected.remove(revision.getNumber()));
         }
+        // By rule 1, a revision that a rollback creates for newer content shares the fate of its release.
+        Service web = after.serviceByName(SimulatedSite.WEB).orElseThrow();
+        if (isRollingBack(after, web) && before.revision(web.getId(), web.getRevision()).isEmpty()) {
+            String build = SimulatedSite.currentRelease(after).orElseThrow().build();
+            if (revisions(before).stream().anyMatch(revision -> rightlyRejected.contains(revision.getNumber())
+                    && revision.getTask().getContainer().getImage().equals(build))) {
+                rightlyRejected.add(web.getRevision());
+            }
+        }
         for (Revision revision : revisions(after)) {
             if (revision.getRejected()) {
                 SimulatedSite.Release release = SimulatedSite.release(after, revision);

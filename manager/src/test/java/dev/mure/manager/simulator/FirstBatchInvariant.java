@@ -66,6 +66,13 @@ final class FirstBatchInvariant {
         batch.replacedSlots
                 .retainAll(slots.stream().filter(slot -> ObservedTasks.hasUsableNode(state, slot.tasks().getLast()))
                         .map(ObservedSlot::number).toList());
+        // A slot that has lost its new task and is not restarted can prove nothing, so another takes its place.
+        for (ObservedSlot slot : slots) {
+            if (slot.desiredTasks().isEmpty()
+                    && slot.lastDesired().filter(task -> ObservedTasks.hasSucceeded(state, task)).isEmpty()) {
+                batch.replacedSlots.remove(slot.number());
+            }
+        }
         // After a failure, the failure ratio and action decide whether the update goes on.
         for (SlotProgress slot : rollout.getSlotsList()) {
             if (!slot.getFailedTaskId().isEmpty()) {

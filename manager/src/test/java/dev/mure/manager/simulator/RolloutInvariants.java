@@ -261,7 +261,8 @@ final class RolloutInvariants {
                 .anyMatch(task -> after.clockMillis() - task.getStatus().getRunningClockMillis() < ObservedRollouts
                         .monitorMillis(rollout.getPolicy()));
         boolean waitsForStop =
-                waitsForStop(before, rollout.getServiceId()) || waitsForStop(after, rollout.getServiceId());
+                waitsForStop(before, before, rollout.getServiceId())
+                        || waitsForStop(before, after, rollout.getServiceId());
         Invariant.PROGRESS_DEADLINE.check(
                 healthy > healthyBefore || canaryFinished || finished || delayedByMove || onProbation || waitsForStop,
                 "the deadline moves without progress", rollout);
@@ -283,10 +284,14 @@ final class RolloutInvariants {
                 + (endpoint.getDomainsCount() > 0 ? DRAIN_PERIOD_MILLIS : 0);
     }
 
-    /** True if a task has yet to start, while a process of its service or of a removed one is being stopped. */
-    private static boolean waitsForStop(ClusterState state, String serviceId) {
+    /**
+     * True if a task has yet to start, while a process of its service or of a removed one is being stopped. The task may
+     * have been created and replaced since the state {@code before}, as in a fallback to stop-first.
+     */
+    private static boolean waitsForStop(ClusterState before, ClusterState state, String serviceId) {
         return state.tasksOfService(serviceId).stream()
-                .anyMatch(task -> TaskStates.isDesired(task) && !TaskStates.hasStarted(task))
+                .filter(task -> TaskStates.isDesired(task) || before.task(task.getId()).isEmpty())
+                .anyMatch(task -> !TaskStates.hasStarted(task))
                 && state.services().stream().filter(owner -> owner.getRemoved() || owner.getId().equals(serviceId))
                         .flatMap(owner -> state.tasksOfService(owner.getId()).stream())
                         .anyMatch(task -> !TaskStates.isDesired(task) && TaskStates.hasStarted(task)

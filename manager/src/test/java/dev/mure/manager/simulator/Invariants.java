@@ -295,9 +295,11 @@ final class Invariants {
         }
         Service service = after.service(revision.getServiceId()).orElseThrow();
         ObservedRelease current = new ObservedRelease(after, service);
-        // A scheduled job's next run may begin in the same step, and prune the tasks of the last one.
+        // A scheduled job's next run may begin in the same step, prune the tasks of the last one, and add nodes.
         ObservedRelease earlier = new ObservedRelease(before, before.service(service.getId()).orElseThrow());
-        List<ObservedSlot> slots = ObservedSlot.existingOf(after, service.getId());
+        boolean startsGlobalRun = service.hasSchedule() && service.hasGlobal() && after.tasksOfService(service.getId())
+                .stream().anyMatch(task -> current.isInCurrentRun(task) && !earlier.isInCurrentRun(task));
+        List<ObservedSlot> slots = ObservedSlot.existingOf(startsGlobalRun ? before : after, service.getId());
         Invariant.STABLE_HAS_RUN.check(!slots.isEmpty(), "the revision has no slots", revision);
         Invariant.STABLE_HAS_RUN.check(service.getRevision() == revision.getNumber(), "the revision is not current",
                 revision);

@@ -7,6 +7,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Share;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.Order;
@@ -121,5 +122,20 @@ class RolloutPlacementTest {
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(originalNode);
         web.settleFor(10_000);
         assertThat(web.desiredTasks()).isEqualTo("1 v2 running/running");
+    }
+
+    @Test
+    void placingATaskAgainForStartFirstDoesNotRestartTheStartDeadline() {
+        Scenario web = Scenario.nodes(2).create("v0", 1).update(RolloutPlacementTest::withHostPort80).settleFor(20_000);
+        Task abandoned = web.update("v2").newest(1);
+        web.update("hang").updatePolicy(update -> update.setOrder(Order.START_FIRST)).update(spec -> spec);
+        assertThat(web.slot(1)).endsWith("v0 running/running, v2 remove/assigned, hang ready/assigned");
+        long deadline = web.rollout().getSlots(0).getDeadlineClockMillis();
+
+        web.advance(200_000).observe(abandoned, SHUTDOWN);
+
+        assertThat(web.slot(1)).endsWith("v0 running/running, hang remove/assigned, hang ready/assigned");
+        assertThat(web.settle().advance(deadline - web.now() - 1).update()).startsWith("updating");
+        assertThat(web.advance(1).update()).startsWith("paused");
     }
 }

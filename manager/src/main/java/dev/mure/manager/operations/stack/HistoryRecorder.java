@@ -76,7 +76,7 @@ final class HistoryRecorder {
         return kept;
     }
 
-    /** Refers to the newest revision of each release, which is retained longest. */
+    /** Refers to the newest revision of each release, so that the history does not retain replaced content. */
     private static StackDeployment followRotations(ClusterState state, Stack stack, StackDeployment deployment) {
         StackHistory history = new StackHistory(state, stack);
         StackDeployment.Builder followed = deployment.toBuilder();

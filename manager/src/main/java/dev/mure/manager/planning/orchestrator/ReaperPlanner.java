@@ -14,15 +14,21 @@ import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -45,10 +51,23 @@ final class ReaperPlanner implements Planner {
         for (Slot slot : changed.slotsIn(state)) {
             trimHistory(state, slot, plan);
         }
-        for (Service service : changed.affectedServicesIn(state)) {
+        for (Service service : trimCandidates(state, changed)) {
             trimRevisions(state, service, plan);
         }
         return plan.build();
+    }
+
+    /** Includes the services of changed stacks, because a deployment that leaves the history releases its revisions. */
+    private static Collection<Service> trimCandidates(ClusterState state, Changes changed) {
+        Map<String, Service> services = new TreeMap<>();
+        changed.affectedServicesIn(state).forEach(service -> services.put(service.getId(), service));
+        for (String id : changed.objects()) {
+            Stack stack = state.object(id).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+            for (StackStep step : stack.getRollout().getStepsList()) {
+                state.serviceByName(step.getServiceName()).ifPresent(service -> services.put(service.getId(), service));
+            }
+        }
+        return services.values();
     }
 
     /** Includes the tasks of changed jobs, because a lost task is retained only as long as it blocks the next run. */
@@ -147,7 +166,7 @@ final class ReaperPlanner implements Planner {
             needed.add(rollout.getFromRevision());
             needed.add(rollout.getToRevision());
         });
-        StackHistory.revisionInEffect(state, service).ifPresent(needed::add);
+        needed.addAll(StackHistory.revisionsOf(state, service));
         state.tasksOfService(service.getId()).forEach(task -> needed.add(task.getRevision()));
         revisions.subList(0, revisions.size() - RETAINED_REVISIONS)
                 .stream()

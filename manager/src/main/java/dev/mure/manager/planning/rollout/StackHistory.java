@@ -23,13 +23,13 @@ import java.util.stream.Stream;
 /** Queries on a stack's deployments, and on whether the stack can return to them. */
 public record StackHistory(ClusterState state, Stack stack) {
 
-    /** Returns the number of the service's revision in the deployment of its stack that is in effect. */
-    public static Optional<Long> revisionInEffect(ClusterState state, Service service) {
+    /** Returns the numbers of the service's revisions to which the history of its stack refers. */
+    public static List<Long> revisionsOf(ClusterState state, Service service) {
         return StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name))
-                .flatMap(object -> new StackHistory(state, object.getStack()).completed().stream().findFirst())
-                .flatMap(deployment -> deployment.getServicesList().stream()
-                        .filter(deployed -> deployed.getId().equals(service.getId())).findFirst())
-                .map(DeployedService::getRevision);
+                .stream().flatMap(object -> object.getStack().getHistoryList().stream())
+                .flatMap(deployment -> deployment.getServicesList().stream())
+                .filter(deployed -> deployed.getId().equals(service.getId())).map(DeployedService::getRevision)
+                .toList();
     }
 
     public Optional<StackDeployment> find(long number) {

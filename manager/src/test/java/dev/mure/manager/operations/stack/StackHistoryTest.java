@@ -175,15 +175,39 @@ class StackHistoryTest extends DeployerFixture {
     }
 
     @Test
-    void keepsTenDeploymentsAndNoRevisionForThem() throws RejectedException {
+    void keepsTenDeploymentsWithTheirRevisions() throws RejectedException {
         shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
         deploy(IntStream.rangeClosed(1, 11).toArray());
         shop.updateManually("web", container(container -> container.addEnv("BY=hand"))).advance(10);
 
         assertThat(history()).hasSize(10).endsWith("2 COMPLETED");
         assertRefused(1, "has no deployment 1: 'mure stack history shop' lists them");
-        assertRefused(2, "cannot return to deployment 2: revision 2 of shop_web is no longer retained");
-        returnTo(3);
+        returnTo(2);
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
+    }
+
+    @Test
+    void prunesAnOldRevisionWhenItsDeploymentLeavesTheHistory() throws RejectedException {
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
+        deploy(IntStream.rangeClosed(1, 11).toArray());
+        shop.updateManually("web", container(container -> container.addEnv("BY=hand"))).advance(10);
+        String web = shop.storedService("web").getId();
+        assertThat(shop.state().revision(web, 2)).isPresent();
+
+        shop.service("worker", "worker:1").deploySuccessfully();
+
+        assertThat(shop.state().revision(web, 2)).isEmpty();
+    }
+
+    @Test
+    void refusesADeploymentWhoseRevisionAnOlderReleaseHasPruned() throws RejectedException {
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
+        deploy(1, 2, 3);
+        Mutation.Builder prune = Mutation.newBuilder();
+        prune.getRemoveRevisionBuilder().setServiceId(shop.storedService("web").getId()).setNumber(1);
+        shop.cluster.commit(prune);
+
+        assertRefused(1, "cannot return to deployment 1: revision 1 of shop_web is no longer retained");
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployScope;
@@ -26,6 +27,8 @@ import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -153,11 +156,7 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
     private Set<String> restoredFileIds(StackRollout deployment, long targetNumber) {
         // As recorded: a service that stays on a later release does not choose the content for the others.
         StackDeployment target = history().find(targetNumber).orElseThrow();
-        Set<String> fileIds = new LinkedHashSet<>();
-        for (DeployedService deployed : target.getServicesList()) {
-            history().service(deployed).flatMap(_ -> history().revision(deployed))
-                    .ifPresent(revision -> fileIds.addAll(replacedOwnFiles(revision)));
-        }
+        Set<String> fileIds = new LinkedHashSet<>(replacedOwnFiles(target));
         // These include the secrets that no task mounts, such as a domain's.
         for (StackRollout later : List.of(object.getStack().getPrevious(), object.getStack().getRollout())) {
             if (later.getIndex() > target.getRolloutIndex() && !StackStates.isRollback(later)) {
@@ -209,11 +208,27 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
                 && state.currentRevision(service).orElseThrow().getImageDigest().equals(version.getImageDigest());
     }
 
-    /** Returns the ids of the versions that the revision has, and that a deployment of this stack has replaced. */
-    private List<String> replacedOwnFiles(Revision revision) {
-        return Rotations.outdated(state, revision.getTask()).stream().flatMap(file -> file.in(state).stream())
-                .filter(file -> StackLabel.belongsTo(file.getLabelsList(), object.getName())
-                        && !FileConsumers.wasRotated(state, file))
-                .map(NamedObject::getId).toList();
+    /**
+     * Returns the ids of the versions that the target had, and that a deployment of this stack has replaced. Its
+     * services can differ, because an upgrade that stays keeps a version that was withdrawn from the others. Then the
+     * current version prevails, and otherwise the oldest.
+     */
+    private List<String> replacedOwnFiles(StackDeployment target) {
+        List<NamedObject> versions = new ArrayList<>();
+        for (DeployedService deployed : target.getServicesList()) {
+            history().service(deployed).flatMap(_ -> history().revision(deployed)).stream()
+                    .flatMap(revision -> FileReference.in(revision.getTask()))
+                    .forEach(file -> file.in(state).ifPresent(versions::add));
+        }
+        versions.sort(Comparator.comparing(NamedObject::getSuperseded)
+                .thenComparingLong(version -> version.getMeta().getCreatedVersion()));
+        Map<String, NamedObject> byName = new LinkedHashMap<>();
+        for (NamedObject version : versions) {
+            if (StackLabel.belongsTo(version.getLabelsList(), object.getName())
+                    && !FileConsumers.wasRotated(state, version)) {
+                byName.putIfAbsent(version.getKindCase() + "/" + version.getName(), version);
+            }
+        }
+        return byName.values().stream().filter(NamedObject::getSuperseded).map(NamedObject::getId).toList();
     }
 }

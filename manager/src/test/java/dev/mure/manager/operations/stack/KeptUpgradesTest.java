@@ -32,6 +32,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a stack's rollback leaves other people's software alone once it has upgraded on its data. */
 class KeptUpgradesTest extends DeployerFixture {
@@ -218,6 +219,27 @@ class KeptUpgradesTest extends DeployerFixture {
         assertThat(shop.storedService("db").getRevision()).isEqualTo(2);
         assertThat(shop.spec("web")).isEqualTo(web);
         assertThat(shop.configContent("site")).isEqualTo("one");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"one", "three"})
+    void itsVersionOfAConfigDoesNotReachOthersInALaterRollback(String laterContent) throws RejectedException {
+        shop.service("db", "db:1", DATA).service("web", "web:1", "db").config("site", "one", "db")
+                .config("site", "one", "web").deploySuccessfully();
+        shop.service("db", "db:2", DATA).service("web", "crash:2", "db").config("site", "two", "db")
+                .config("site", "two", "web");
+        deployAndFail();
+        // A pipeline does not send content, so each service keeps its version.
+        shop.service("web", "web:3", "db").config("site", "one", "web");
+        assertThat(deployFromCi()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        List<ServiceSpec> deployed = List.of(shop.spec("db"), shop.spec("web"));
+        shop.service("web", "web:4", "db").config("site", laterContent, "web").deploySuccessfully();
+
+        shop.rollBackTo(3);
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.configContent("site")).isEqualTo("one");
+        assertThat(List.of(shop.spec("db"), shop.spec("web"))).isEqualTo(deployed);
     }
 
     @Test

@@ -1,6 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -46,6 +45,10 @@ final class Invariants {
         this.trace = trace;
     }
 
+    RolloutInvariants rollouts() {
+        return rollouts;
+    }
+
     RejectionInvariant rejections() {
         return rejections;
     }
@@ -70,8 +73,12 @@ final class Invariants {
             }
             switch (mutation.getKindCase()) {
                 case PUT_ROLLOUT -> services.add(mutation.getPutRollout().getServiceId());
-                case REMOVE_REVISION -> checkRevisionRemoval(before, after,
-                        mutation.getRemoveRevision().getServiceId(), mutation.getRemoveRevision().getNumber());
+                case REMOVE_REVISION -> {
+                    String serviceId = mutation.getRemoveRevision().getServiceId();
+                    long number = mutation.getRemoveRevision().getNumber();
+                    checkRevisionRemoval(before, after, serviceId, number);
+                    before.revision(serviceId, number).ifPresent(rollouts::onPruned);
+                }
                 case PUT_OBJECT -> {
                     if (mutation.getPutObject().getVolumeMove().getPhase() == VolumeMove.Phase.SWITCHED) {
                         volumes.onSwitched(mutation.getPutObject().getId(), mutation.getPutObject().getVolumeMove());
@@ -331,20 +338,6 @@ final class Invariants {
             Invariant.GOOD_RELEASE_RETAINED.check(stable.stream().anyMatch(other -> other.getNumber() > number),
                     "the newest stable revision is pruned", serviceId, number);
         }
-    }
-
-    /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
-    static void checkAbortTarget(ClusterState state, Service service) {
-        checkHasRun(state, state.currentRevision(service).orElseThrow());
-    }
-
-    /** Checks that all slots have run the revision, if perhaps with other versions of its secrets and configs. */
-    static void checkHasRun(ClusterState state, Revision target) {
-        boolean hasRun = state.revisionsOf(target.getServiceId()).stream()
-                .anyMatch(revision -> revision.hasStableAt() && FileReference.in(target.getTask())
-                        .reduce(revision.getTask(), (task, file) -> file.applyTo(task), (_, task) -> task)
-                        .equals(target.getTask()));
-        Invariant.TARGET_HAS_RUN.check(hasRun, "the target never ran in all slots", target);
     }
 
     // ---- periodic checks

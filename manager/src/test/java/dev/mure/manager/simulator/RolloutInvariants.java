@@ -1,6 +1,7 @@
 package dev.mure.manager.simulator;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.EndpointSpec;
@@ -16,6 +17,8 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -30,6 +33,8 @@ final class RolloutInvariants {
     private static final long STOP_EXTENSION_MILLIS = 30_000;
 
     private final FailureCountInvariant failures;
+    /** A release outlives the revision as which it ran, if a later one differs only in content. */
+    private final List<Revision> pruned = new ArrayList<>();
 
     RolloutInvariants(FailureCountInvariant failures) {
         this.failures = failures;
@@ -192,7 +197,7 @@ final class RolloutInvariants {
      * Checks the conditions for completing, pausing and rolling back, and that a rollback is never itself rolled
      * back.
      */
-    private static void checkStateTransition(ClusterState after, Service service, Rollout previous, Rollout rollout) {
+    private void checkStateTransition(ClusterState after, Service service, Rollout previous, Rollout rollout) {
         RolloutState state = rollout.getState();
         boolean finished = state == RolloutState.ROLLOUT_STATE_COMPLETED
                 || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
@@ -220,10 +225,24 @@ final class RolloutInvariants {
         boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 && (previous.getToRevision() != rollout.getToRevision() || !ObservedRollouts.isRollback(previous));
         if (startsRollback) {
-            Invariants.checkHasRun(after, after.revision(service.getId(), rollout.getToRevision()).orElseThrow());
+            checkHasRun(after, after.revision(service.getId(), rollout.getToRevision()).orElseThrow());
             Invariant.ROLLS_BACK_ONCE.check(!ObservedRollouts.isRollback(previous), "a rollback is rolled back",
                     rollout);
         }
+    }
+
+    void onPruned(Revision revision) {
+        pruned.add(revision);
+    }
+
+    /** Checks that all slots have run the revision, if perhaps with other versions of its secrets and configs. */
+    void checkHasRun(ClusterState state, Revision target) {
+        boolean hasRun = Stream.concat(state.revisionsOf(target.getServiceId()).stream(), pruned.stream())
+                .filter(revision -> revision.getServiceId().equals(target.getServiceId()) && revision.hasStableAt())
+                .anyMatch(revision -> FileReference.in(target.getTask())
+                        .reduce(revision.getTask(), (task, file) -> file.applyTo(task), (_, task) -> task)
+                        .equals(target.getTask()));
+        Invariant.TARGET_HAS_RUN.check(hasRun, "the target never ran in all slots", target);
     }
 
     /** True if a rollout continues only to regain the tasks of the share stage at which it was paused. */

@@ -306,12 +306,15 @@ final class SimulatedClient {
     }
 
     /** Aborts the rollout and checks that the target is a revision that is known to have worked. */
-    private static RolloutControl.Outcome abort(ClusterState state, Service service, long nowMillis) {
+    private RolloutControl.Outcome abort(ClusterState state, Service service, long nowMillis) {
         RolloutControl.Outcome outcome = RolloutControl.abort(state, service, nowMillis);
-        mutations(outcome).stream()
-                .filter(Mutation::hasPutService)
-                .forEach(mutation -> Invariants.checkAbortTarget(NextState.of(state, mutations(outcome), nowMillis),
-                        mutation.getPutService()));
+        for (Mutation mutation : mutations(outcome)) {
+            if (mutation.hasPutService()) {
+                ClusterState next = NextState.of(state, mutations(outcome), nowMillis);
+                simulation.invariants().rollouts().checkHasRun(next,
+                        next.currentRevision(mutation.getPutService()).orElseThrow());
+            }
+        }
         return outcome;
     }
 

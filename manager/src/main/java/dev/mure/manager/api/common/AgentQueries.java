@@ -5,6 +5,7 @@ import dev.mure.v1.AgentResponse;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
+import java.util.Objects;
 
 /** Queries agents for information that only their nodes have. */
 public interface AgentQueries {
@@ -25,5 +26,15 @@ public interface AgentQueries {
         } catch (StatusException e) {
             return new AgentResult(nodeId, e.getStatus(), AgentResponse.getDefaultInstance());
         }
+    }
+
+    /** Returns the failure of a query that was not sent. After any other failure, the agent may have acted on it. */
+    static Status noSession(String nodeId) {
+        return Status.UNAVAILABLE.withDescription("the agent of node " + nodeId + " has no session");
+    }
+
+    /** Also recognizes the failure when it comes from another manager. */
+    static boolean isNoSession(Status status, String nodeId) {
+        return Objects.equals(status.getDescription(), noSession(nodeId).getDescription());
     }
 }

@@ -137,10 +137,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     @Override
     public AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException {
-        AgentSession session = sessions.find(nodeId)
-                .orElseThrow(() -> Status.UNAVAILABLE
-                        .withDescription("this manager has no session with node " + nodeId)
-                        .asException());
+        AgentSession session = sessions.find(nodeId).orElseThrow(() -> AgentQueries.noSession(nodeId).asException());
         CompletableFuture<AgentResponse> response = session.query(
                 query.toBuilder().setTimeout(ProtoTime.toProto(timeout)).build());
         try {

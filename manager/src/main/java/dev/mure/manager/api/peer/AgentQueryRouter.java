@@ -9,7 +9,6 @@ import dev.mure.v1.AskAgentRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.Session;
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -29,7 +28,7 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
         }
         String address = state.current().node(managerId).map(node -> node.getManager().getGrpcAddress()).orElse("");
         if (address.isEmpty()) {
-            throw Status.UNAVAILABLE.withDescription("the agent of node " + nodeId + " has no session").asException();
+            throw AgentQueries.noSession(nodeId).asException();
         }
         try {
             return PeerGrpc.newBlockingStub(channels.to(address))

@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.state.store.IdSource;
@@ -67,6 +68,25 @@ public final class AgentStreams {
     BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder request)
             throws StatusException, InterruptedException {
         return open(task.getNodeId(), request.setTaskId(task.getId()));
+    }
+
+    /**
+     * Like {@link #open(Task, OpenStream.Builder)}, but gives the agent time to reconnect. It repeats only a request
+     * that was not sent, so that no command runs twice.
+     */
+    BlockingCall<AgentStreamMessage, TaskInput> openWhenConnected(Task task, OpenStream.Builder request)
+            throws StatusException, InterruptedException {
+        ReconnectGrace grace = new ReconnectGrace(state::current);
+        while (true) {
+            try {
+                return open(task, request);
+            } catch (StatusException e) {
+                if (!AgentQueries.isNoSession(e.getStatus(), task.getNodeId()) || !grace.awaitRetry(task.getNodeId())
+                        || Context.current().isCancelled()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Opens a stream to a node's agent. Fails like a stream to a task, or with RESOURCE_EXHAUSTED if it is busy. */

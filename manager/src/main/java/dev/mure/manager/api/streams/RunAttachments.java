@@ -123,7 +123,7 @@ public final class RunAttachments {
         Deadline deadline = Deadline.after(PLACEMENT_TIMEOUT);
         while (true) {
             try {
-                return agents.open(task, OpenStream.newBuilder().setRun(command));
+                return agents.openWhenConnected(task, OpenStream.newBuilder().setRun(command));
             } catch (StatusException e) {
                 if (e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION || deadline.isExpired()) {
                     throw e;

@@ -85,7 +85,7 @@ public final class TaskCommands {
                 Task task = tasks.find(request.target);
                 log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(),
                         request.target);
-                BlockingCall<AgentStreamMessage, TaskInput> agent = agents.open(task, request.stream);
+                BlockingCall<AgentStreamMessage, TaskInput> agent = agents.openWhenConnected(task, request.stream);
                 try {
                     relay(client, input, agent);
                 } finally {

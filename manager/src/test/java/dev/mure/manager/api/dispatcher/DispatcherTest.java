@@ -122,7 +122,7 @@ class DispatcherTest extends DispatcherFixture {
                     .withMessageContaining("UNAVAILABLE: the agent's session ended");
             assertThatExceptionOfType(StatusException.class)
                     .isThrownBy(() -> dispatcher.query("n2", query, Duration.ofSeconds(10)))
-                    .withMessageContaining("UNAVAILABLE: this manager has no session with node n2");
+                    .withMessageContaining("UNAVAILABLE: the agent of node n2 has no session");
         }
     }
 

@@ -171,6 +171,11 @@ class DockerNetworksIT {
         shutOut.type("docker run --name stopped --network large redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
         manager.type("docker network create -d overlay small").succeeded();
 
+        // The first network numbers the nodes in the order of their ids, which are random.
+        int freed = cluster.reader().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals("w2"))
+                .findFirst().orElseThrow().getMeshNumber();
+        assertThat(freed).isIn(1, 2);
+
         // The machine goes on running, with its container and its WireGuard interface.
         cluster.agent("w2").kill();
         cluster.untrack(cluster.agent("w2"));
@@ -182,10 +187,10 @@ class DockerNetworksIT {
                 "even stopped ones");
 
         shutOut.type("docker start -a stopped && docker rm stopped").succeeded();
-        awaitNumberOfW3(2);
+        awaitNumberOfW3(freed);
         for (List<String> call : List.of(List.of("web.1", "db"), List.of("db.1", "web"),
-                List.of("web.1", "10.200.0.18"),
-                List.of("web.1", "10.200.68.192"))) {
+                List.of("web.1", freed == 1 ? "10.200.0.10" : "10.200.0.18"),
+                List.of("web.1", freed == 1 ? "10.200.68.64" : "10.200.68.192"))) {
             await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
                     manager.run("exec", call.getFirst(), "redis-cli", "-h", call.getLast(), "PING").out())
                     .contains("PONG"));
@@ -194,7 +199,7 @@ class DockerNetworksIT {
         for (String node : List.of("m1", "w3")) {
             List<String> routes = new ArrayList<>(HOSTS.network().host(node).launcher());
             routes.addAll(List.of("sh", "-c", "ip -4 route show table all; wg show mure-wg allowed-ips"));
-            assertThat(SystemCommand.run(routes)).contains("10.200.240.2").doesNotContain("10.64.", "10.127.",
+            assertThat(SystemCommand.run(routes)).contains("10.200.240." + freed).doesNotContain("10.64.", "10.127.",
                     "10.200.240.8", "10.200.71.128");
         }
     }

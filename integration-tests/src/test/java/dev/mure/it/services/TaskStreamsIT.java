@@ -27,8 +27,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,11 +54,11 @@ class TaskStreamsIT {
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
         RunningCli follower = mure.start("service", "logs", "--follow", "count");
-        awaitMoreLines(mure, 50);
+        awaitMoreLines(mure, "count", 50);
 
         ManagerNode connectedManager = cluster.managers().getFirst();
         connectedManager.process().kill();
-        awaitMoreLines(mure, 100);
+        awaitMoreLines(mure, "count", 100);
         connectedManager.process().start();
         mure.run("service", "rm", "count").succeeded();
 
@@ -79,26 +81,60 @@ class TaskStreamsIT {
     void aSearchWaitsForTheAgentsThatHaveLostTheirLeader() {
         ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
-        mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
-        awaitMoreLines(mure, 10);
+        mure.run("service", "create", "--name", "searched", "--replicas", "3", "counting:1").succeeded();
+        awaitMoreLines(mure, "searched", 10);
         ManagerNode leader = cluster.awaitLeader();
 
         leader.process().kill();
-        CliResult search = mure.run("service", "logs", "--raw", "--since", "1h", "count");
+        CliResult search = mure.run("service", "logs", "--raw", "--since", "1h", "searched");
         leader.process().start();
 
         assertThat(search.err()).isEmpty();
         assertThat(search.succeeded().lines()).filteredOn("1"::equals).hasSize(3);
     }
 
-    /** Waits until each task has written the given number of additional lines. */
-    private static void awaitMoreLines(MureCli mure, int lines) {
-        int before = minLineCount(mure);
-        await().atMost(TIMEOUT).until(() -> minLineCount(mure) > before + lines);
+    /** The agent is frozen until the requests have arrived, so the state still names the dead manager for its session. */
+    @Test
+    void execAndLogsWaitForAnAgentWhoseManagerWasKilled() {
+        ClusterHarness cluster = SHARED.get();
+        cluster.cli().run("service", "create", "--name", "single", "counting:1").succeeded();
+        awaitMoreLines(cluster.cli(), "single", 1);
+        Node node = nodeOf("single");
+        MureProcess agent = cluster.agent(node.getName());
+        ManagerNode killed = managerWhere(id -> id.equals(node.getSession().getManagerId()));
+        ManagerNode survivor = managerWhere(id -> !id.equals(node.getSession().getManagerId()));
+        MureCli mure = cluster.cli(survivor.host());
+        int logLength = survivor.process().log().length();
+
+        agent.pause();
+        killed.kill();
+        RunningCli logs;
+        RunningCli command;
+        try {
+            logs = mure.start("service", "logs", "--raw", "single");
+            command = mure.start("exec", "single", "echo", "hello");
+            await("the command has arrived").atMost(TIMEOUT)
+                    .until(() -> survivor.process().log().indexOf(" of single", logLength) >= 0);
+        } finally {
+            agent.resume();
+            killed.process().start();
+        }
+
+        CliResult output = logs.await(TIMEOUT);
+        CliResult echo = command.await(TIMEOUT);
+        assertThat(output.err() + echo.err()).isEmpty();
+        assertThat(output.succeeded().lines()).startsWith("1", "2");
+        assertThat(echo.succeeded().lines()).containsExactly("hello");
     }
 
-    private static int minLineCount(MureCli mure) {
-        return mure.run("service", "logs", "--raw", "--tail", "1", "count").succeeded().lines()
+    /** Waits until each task has written the given number of additional lines. */
+    private static void awaitMoreLines(MureCli mure, String service, int lines) {
+        int before = minLineCount(mure, service);
+        await().atMost(TIMEOUT).until(() -> minLineCount(mure, service) > before + lines);
+    }
+
+    private static int minLineCount(MureCli mure, String service) {
+        return mure.run("service", "logs", "--raw", "--tail", "1", service).succeeded().lines()
                 .mapToInt(Integer::parseInt).min().orElse(0);
     }
 
@@ -183,13 +219,23 @@ class TaskStreamsIT {
 
     /** Returns a client of a manager that reaches the agent of the service's task only through another manager. */
     private static MureCli cliWithoutSessionOf(String service) {
-        ClusterHarness cluster = SHARED.get();
-        String nodeId = new ObservedService(cluster, service).runningTasks(1).getFirst().getNodeId();
-        List<Node> nodes = cluster.reader().nodes().stream().map(NodeView::getNode).toList();
-        Node agent = nodes.stream().filter(node -> node.getId().equals(nodeId)).findFirst().orElseThrow();
-        Node other = nodes.stream().filter(Node::hasManager)
-                .filter(node -> !node.getId().equals(agent.getSession().getManagerId())).findFirst().orElseThrow();
-        return cluster.cli(cluster.manager(other.getName()).host());
+        String managerId = nodeOf(service).getSession().getManagerId();
+        return SHARED.get().cli(managerWhere(id -> !id.equals(managerId)).host());
+    }
+
+    /** Returns the node of the service's only task. */
+    private static Node nodeOf(String service) {
+        String nodeId = new ObservedService(SHARED.get(), service).runningTasks(1).getFirst().getNodeId();
+        return nodes().filter(node -> node.getId().equals(nodeId)).findFirst().orElseThrow();
+    }
+
+    private static ManagerNode managerWhere(Predicate<String> nodeId) {
+        Node manager = nodes().filter(node -> node.hasManager() && nodeId.test(node.getId())).findFirst().orElseThrow();
+        return SHARED.get().manager(manager.getName());
+    }
+
+    private static Stream<Node> nodes() {
+        return SHARED.get().reader().nodes().stream().map(NodeView::getNode);
     }
 
     /** Lists the task's ends. */

@@ -18,7 +18,6 @@ import dev.mure.v1.PeerGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
-import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -32,7 +31,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The client with which a follower calls the leader. */
@@ -261,25 +259,5 @@ public final class LeaderClient {
     private static <R> Outcome<R> unknownOutcome(String reason) {
         StatusRuntimeException error = Statuses.of(new OutcomeUnknownException(reason));
         return new Outcome.Failed<>(error.getStatus(), Statuses.trailers(error));
-    }
-
-    /** Detects whether the request may have left this process. */
-    private static final class SentTracer extends ClientStreamTracer.Factory {
-
-        private final AtomicBoolean messageSent = new AtomicBoolean();
-
-        @Override
-        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
-            return new ClientStreamTracer() {
-                @Override
-                public void outboundMessage(int sequence) {
-                    messageSent.set(true);
-                }
-            };
-        }
-
-        boolean wasSent() {
-            return messageSent.get();
-        }
     }
 }

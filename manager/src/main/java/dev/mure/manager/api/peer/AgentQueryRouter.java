@@ -3,14 +3,18 @@ package dev.mure.manager.api.peer;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.api.forwarding.SentTracer;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AskAgentRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.Session;
+import io.grpc.CallOptions;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -30,14 +34,19 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
         if (address.isEmpty()) {
             throw AgentQueries.noSession(nodeId).asException();
         }
+        SentTracer sent = new SentTracer();
+        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .withStreamTracerFactory(sent);
         try {
-            return PeerGrpc.newBlockingStub(channels.to(address))
-                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuery(query).build())
-                    .getResponse();
+            return ClientCalls.blockingUnaryCall(channels.to(address), PeerGrpc.getAskAgentMethod(), options,
+                    AskAgentRequest.newBuilder().setNodeId(nodeId).setQuery(query).build()).getResponse();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("querying node " + nodeId);
+            }
+            // The state names a dead manager until the agent has connected to another.
+            if (e.getStatus().getCode() == Status.Code.UNAVAILABLE && !sent.wasSent()) {
+                throw AgentQueries.noSession(nodeId).withCause(e).asException();
             }
             throw e.getStatus().asException();
         }

@@ -231,8 +231,7 @@ public final class TaskLogs {
             LogPart.Builder part = LogPart.newBuilder().setRange(range).setSearch(selection.isSearch());
             from.ifPresent(part::setAfter);
             try {
-                BlockingCall<AgentStreamMessage, TaskInput> stream =
-                        agents.open(task, OpenStream.newBuilder().setLog(part));
+                BlockingCall<AgentStreamMessage, TaskInput> stream = open(task, part.build());
                 try {
                     for (Optional<AgentStreamMessage> next = stream.read(); next.isPresent(); next = stream.read()) {
                         TaskOutput output = next.get().getOutput();
@@ -254,6 +253,16 @@ public final class TaskLogs {
                 throw new StreamBrokenException(Optional.ofNullable(e.getStatus().getDescription()).orElse("no answer"),
                         e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION, position);
             }
+        }
+
+        /** A search and a followed log are retried after any failure. Other reads have only this attempt. */
+        private BlockingCall<AgentStreamMessage, TaskInput> open(Task task, LogPart part)
+                throws StatusException, InterruptedException {
+            OpenStream.Builder request = OpenStream.newBuilder().setLog(part);
+            if (selection.isSearch() || range.getFollow()) {
+                return agents.open(task, request);
+            }
+            return agents.openWhenConnected(task, request);
         }
 
         /** Older agents do not filter. */

@@ -269,7 +269,7 @@ final class ManagerServer {
                 new StackCalls(cluster.decisions, cluster.reads, ids, state::nowMillis, agents.queries),
                 new FileCalls(ids),
                 new VolumeCalls(),
-                new VolumeMoveCalls(ids, agents.queries),
+                new VolumeMoveCalls(cluster.reads::stale, ids, agents.queries),
                 new UsageCalls(state, agents.usage, agents.traffic),
                 new VolumeBackupCalls(cluster.reads, ids, agents.queries),
                 new NetworkCalls(ids, state),

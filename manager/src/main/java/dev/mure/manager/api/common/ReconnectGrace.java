@@ -3,7 +3,6 @@ package dev.mure.manager.api.common;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.v1.AgentQuery;
-import dev.mure.v1.AgentResponse;
 import dev.mure.v1.NodeState;
 import io.grpc.Status;
 import java.time.Duration;
@@ -28,14 +27,14 @@ public final class ReconnectGrace {
         this.state = state;
     }
 
-    /** Queries a node, and retries while its agent reconnects. Returns an empty response if it gives none. */
-    public AgentResponse query(AgentQueries agents, String nodeId, AgentQuery query, Deadline deadline)
+    /** Queries a node, and retries while its agent reconnects. */
+    public AgentResult query(AgentQueries agents, String nodeId, AgentQuery query, Deadline deadline)
             throws InterruptedException {
         AgentResult result = agents.tryQuery(nodeId, query, deadline.remaining());
         while (result.status().getCode() == Status.Code.UNAVAILABLE && !deadline.isExpired() && awaitRetry(nodeId)) {
             result = agents.tryQuery(nodeId, query, deadline.remaining());
         }
-        return result.response();
+        return result;
     }
 
     /** Waits before another attempt to reach a node. Returns false at once if it is down, or has had its time. */

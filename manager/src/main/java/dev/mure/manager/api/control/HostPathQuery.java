@@ -102,7 +102,7 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
             throws InterruptedException {
         AgentQuery query =
                 AgentQuery.newBuilder().setFindMissingPaths(PathList.newBuilder().addAllPaths(paths)).build();
-        AgentResponse response = grace.query(agents, nodeId, query, deadline);
+        AgentResponse response = grace.query(agents, nodeId, query, deadline).response();
         if (!response.hasMissingPaths()) {
             return List.of();
         }

@@ -56,6 +56,6 @@ public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
                 || !Feature.VOLUME_QUERY.isSupportedBy(node.getDescription())) {
             return AgentResponse.getDefaultInstance();
         }
-        return grace.query(agents, node.getId(), query, deadline);
+        return grace.query(agents, node.getId(), query, deadline).response();
     }
 }

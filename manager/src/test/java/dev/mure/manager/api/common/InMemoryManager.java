@@ -347,7 +347,7 @@ public final class InMemoryManager implements AutoCloseable {
         ServerServiceDefinition control = ControlMethods.of(decisions, reads,
                 new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, this::queryAgent),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::queryAgent),
-                new FileCalls(ids), new VolumeCalls(), new VolumeMoveCalls(ids, this::queryAgent),
+                new FileCalls(ids), new VolumeCalls(), new VolumeMoveCalls(reads::stale, ids, this::queryAgent),
                 new NetworkCalls(ids, state), new ImageCalls(state, streams),
                 new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000),
                         new TrafficQuery(this::queryAgent, () -> state.nowMillis() * 1_000_000)),

@@ -1,7 +1,9 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.storage.BackupLocations;
 import dev.mure.manager.planning.storage.BackupNodes;
@@ -9,7 +11,6 @@ import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
-import dev.mure.node.ExponentialBackoff;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.spec.BackupSetting;
 import dev.mure.v1.AgentQuery;
@@ -21,8 +22,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.RepositorySnapshots;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeSnapshot;
-import io.grpc.Status;
-import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,12 +34,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Has agents list the snapshots in all of a volume's repositories at once. One that cannot be read hides no other. */
-record SnapshotQuery(AgentQueries agents, ClusterState state, Duration timeLeft) {
+record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState state, Duration timeLeft) {
 
     private static final Duration MAX_TIMEOUT = Duration.ofSeconds(20);
-    private static final int MAX_RETRIES = 3;
-    private static final ExponentialBackoff BACKOFF =
-            new ExponentialBackoff(Duration.ofMillis(250), Duration.ofSeconds(1));
 
     /** @param from the only place to look in; empty for all that the cluster knows */
     List<RepositorySnapshots> list(String volume, Optional<BackupDestination> from)
@@ -129,30 +125,13 @@ record SnapshotQuery(AgentQueries agents, ClusterState state, Duration timeLeft)
                         BackupLocations.repository(state, backups, location).setSearchSuccessors(withSuccessors)))
                 .build();
         Duration timeout = Collections.min(List.of(MAX_TIMEOUT, timeLeft.multipliedBy(2).dividedBy(3)));
-        try {
-            AgentResponse response = queryAcrossSessions(reader.getId(), query, timeout);
-            return result.setReaderNodeId(reader.getId()).setError(response.getError())
-                    .setTimedOut(response.getSnapshotsListed().getTimedOut())
-                    .addAllSnapshots(response.getSnapshotsListed().getSnapshotsList()).build();
-        } catch (StatusException e) {
+        AgentResult listing = grace.query(agents, reader.getId(), query, Deadline.after(timeout));
+        if (!listing.hasResponse()) {
             return result.setError(reader.getName() + " did not list the snapshots in time").build();
         }
-    }
-
-    /** An agent starts a new session when its description changes, as it does in its first seconds. */
-    private AgentResponse queryAcrossSessions(String nodeId, AgentQuery query, Duration timeout)
-            throws StatusException, InterruptedException {
-        Deadline deadline = Deadline.after(timeout);
-        for (int retries = 0;; retries++) {
-            try {
-                return agents.query(nodeId, query, deadline.remaining());
-            } catch (StatusException e) {
-                if (e.getStatus().getCode() != Status.Code.UNAVAILABLE || retries == MAX_RETRIES
-                        || deadline.isExpired()) {
-                    throw e;
-                }
-            }
-            Thread.sleep(BACKOFF.delay(retries));
-        }
+        AgentResponse response = listing.response();
+        return result.setReaderNodeId(reader.getId()).setError(response.getError())
+                .setTimedOut(response.getSnapshotsListed().getTimedOut())
+                .addAllSnapshots(response.getSnapshotsListed().getSnapshotsList()).build();
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.object;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.object.BackUpVolume;
@@ -47,7 +48,7 @@ public final class VolumeBackupCalls implements ControlMethods.MethodGroup {
 
     /** The leader's applied state has every backup whose result a client can have seen. */
     private RestoreVolume restore(RestoreVolumeRequest request) throws RejectedException, InterruptedException {
-        SnapshotQuery query = new SnapshotQuery(agents, reads.stale(), LeaderForwarding.timeLeft());
+        SnapshotQuery query = snapshots(reads.stale());
         Optional<BackupDestination> from = request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty();
         return new RestoreVolume(request, query.list(RestoreVolume.volumes(request), from), ids.next(),
                 Caller.current().describe());
@@ -56,9 +57,12 @@ public final class VolumeBackupCalls implements ControlMethods.MethodGroup {
     private ListVolumeSnapshotsResponse list(ListVolumeSnapshotsRequest request, ClusterState state)
             throws RejectedException, InterruptedException {
         return ListVolumeSnapshotsResponse.newBuilder()
-                .addAllRepositories(new SnapshotQuery(agents, state, LeaderForwarding.timeLeft())
-                        .list(request.getVolume(),
-                                request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty()))
+                .addAllRepositories(snapshots(state).list(request.getVolume(),
+                        request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty()))
                 .build();
+    }
+
+    private SnapshotQuery snapshots(ClusterState state) {
+        return new SnapshotQuery(agents, new ReconnectGrace(reads::stale), state, LeaderForwarding.timeLeft());
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.ObjectLookup;
@@ -19,6 +20,7 @@ import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.node.Deadline;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ControlGrpc;
@@ -36,6 +38,7 @@ import dev.mure.v1.VolumeMeasured;
 import dev.mure.v1.VolumeMove;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Handles the Control API calls that move volumes and backups. */
 public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
@@ -46,10 +49,12 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
     private static final double SECONDS_PER_FILE = 4e-5;
     private static final double SECONDS_PER_MOVE = 2;
 
+    private final Supplier<ClusterState> currentState;
     private final IdSource ids;
     private final AgentQueries agents;
 
-    public VolumeMoveCalls(IdSource ids, AgentQueries agents) {
+    public VolumeMoveCalls(Supplier<ClusterState> currentState, IdSource ids, AgentQueries agents) {
+        this.currentState = currentState;
         this.ids = ids;
         this.agents = agents;
     }
@@ -147,7 +152,8 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         AgentQuery query =
                 AgentQuery.newBuilder().setMeasureVolume(MeasureVolume.newBuilder().setVolume(volume)).build();
         // Times out before the caller does, so that the caller learns which agent hangs.
-        AgentResult result = agents.tryQuery(nodeId, query, LeaderForwarding.timeLeft().multipliedBy(9).dividedBy(10));
+        Deadline deadline = Deadline.after(LeaderForwarding.timeLeft().multipliedBy(9).dividedBy(10));
+        AgentResult result = new ReconnectGrace(currentState).query(agents, nodeId, query, deadline);
         if (result.response().hasVolumeMeasured()) {
             return result.response().getVolumeMeasured();
         }

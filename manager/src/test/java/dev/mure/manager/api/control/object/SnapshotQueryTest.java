@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.storage.BackupRecords;
@@ -39,6 +40,10 @@ class SnapshotQueryTest {
                         .setSecret(FileVersion.newBuilder().setData(ByteString.copyFromUtf8(text))).build()));
     }
 
+    private SnapshotQuery query(AgentQueries agents) {
+        return new SnapshotQuery(agents, new ReconnectGrace(cluster::state), cluster.state(), Duration.ofSeconds(30));
+    }
+
     private List<RepositorySnapshots> list(Optional<BackupDestination> from) throws Exception {
         AgentQueries agents = (_, query, _) -> {
             passwords.add(query.getListSnapshots().getRepository().getPassword());
@@ -46,7 +51,7 @@ class SnapshotQueryTest {
             response.getSnapshotsListedBuilder().addSnapshotsBuilder().setId("snapshot");
             return response.build();
         };
-        return new SnapshotQuery(agents, cluster.state(), Duration.ofSeconds(30)).list("data", from);
+        return query(agents).list("data", from);
     }
 
     @Test
@@ -66,7 +71,7 @@ class SnapshotQueryTest {
             return AgentResponse.getDefaultInstance();
         };
 
-        assertThat(new SnapshotQuery(agents, cluster.state(), Duration.ofSeconds(30)).list("data", Optional.of(S3)))
+        assertThat(query(agents).list("data", Optional.of(S3)))
                 .extracting(RepositorySnapshots::getError).containsExactly("");
     }
 

@@ -15,6 +15,7 @@ import dev.mure.v1.TransferProgress;
 import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class VolumeMoveCallsTest {
@@ -26,13 +27,13 @@ class VolumeMoveCallsTest {
     private final MoveScenario cluster = new MoveScenario();
 
     private PlanVolumeMoveResponse plan(String node, AgentQueries agents) throws Exception {
-        return new VolumeMoveCalls(() -> "id", agents)
+        return new VolumeMoveCalls(cluster.web::state, () -> "id", agents)
                 .plan(MoveVolumeRequest.newBuilder().setName("data").setNode(node).build(), cluster.web.state());
     }
 
     private GetVolumeMoveResponse get(String id, AgentQueries agents) throws Exception {
-        return new VolumeMoveCalls(() -> "id", agents).get(GetVolumeMoveRequest.newBuilder().setMoveId(id).build(),
-                cluster.web.state());
+        return new VolumeMoveCalls(cluster.web::state, () -> "id", agents)
+                .get(GetVolumeMoveRequest.newBuilder().setMoveId(id).build(), cluster.web.state());
     }
 
     @Test
@@ -65,6 +66,21 @@ class VolumeMoveCallsTest {
         assertThatThrownBy(() -> plan("n2",
                 (_, _, _) -> AgentResponse.newBuilder().setVolumeMeasured(VolumeMeasured.getDefaultInstance()).build()))
                 .hasMessage("volume data is missing on n1");
+    }
+
+    @Test
+    void aPlanWaitsForAnAgentThatReconnects() throws Exception {
+        VolumeMeasured data = VolumeMeasured.newBuilder().setExists(true).setSizeBytes(5).build();
+        AtomicInteger queries = new AtomicInteger();
+
+        PlanVolumeMoveResponse plan = plan("n2", (node, _, _) -> {
+            if (queries.incrementAndGet() == 1) {
+                throw AgentQueries.noSession(node).asException();
+            }
+            return AgentResponse.newBuilder().setVolumeMeasured(data).build();
+        });
+
+        assertThat(plan.getMeasured()).isEqualTo(data);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mure.agent.streams;
 
 import dev.mure.agent.logs.LogSearch;
 import dev.mure.agent.logs.SavedLogs;
+import dev.mure.agent.logs.TailLimit;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -199,7 +200,7 @@ public final class TaskStreams implements AutoCloseable {
         ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {
             case LOG -> new StreamHandler(() -> {},
-                    call -> readLog(container, request.getLog(), logSink(call)));
+                    call -> readLog(container, request.getLog(), TailLimit.of(request.getLog(), logSink(call))));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getStreamId(), request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->

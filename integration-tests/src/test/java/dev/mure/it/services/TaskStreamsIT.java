@@ -127,6 +127,22 @@ class TaskStreamsIT {
         assertThat(echo.succeeded().lines()).containsExactly("hello");
     }
 
+    /** The follower keeps the agent indexing new output, so that the log also grows during a read. */
+    @Test
+    void tailPrintsNoMoreLinesThanRequestedOfATaskThatKeepsWriting() {
+        MureCli mure = SHARED.get().cli();
+        mure.run("service", "create", "--name", "busy", "counting:1").succeeded();
+        RunningCli follower = mure.start("service", "logs", "--follow", "busy");
+        awaitMoreLines(mure, "busy", 20);
+
+        for (int read = 0; read < 10; read++) {
+            assertThat(mure.run("service", "logs", "--tail", "2", "busy").succeeded().lines()).hasSize(2);
+            assertThat(mure.run("service", "logs", "--tail", "2", "--until", "2100-01-01", "busy").succeeded().lines())
+                    .hasSize(2);
+        }
+        follower.kill();
+    }
+
     /** Waits until each task has written the given number of additional lines. */
     private static void awaitMoreLines(MureCli mure, String service, int lines) {
         int before = minLineCount(mure, service);

@@ -21,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
@@ -41,7 +42,8 @@ class AcmeIT {
 
     private static final String SHOP = "shop.example.test";
     private static final String API = "api.example.test";
-    private static final Map<String, String> AGENTS = Map.of("a1", "127.57.0.1", "a2", "127.57.0.2");
+    private static final String FIRST_AGENT = "127.57.0.1";
+    private static final Map<String, String> AGENTS = Map.of("a1", FIRST_AGENT, "a2", "127.57.0.2");
     private static final String ELSEWHERE = "127.57.0.9";
     private static final String NEW_ACCOUNT = "/sign-me-up";
     private static final String NEW_ORDER = "/order-plz";
@@ -115,17 +117,25 @@ class AcmeIT {
             assertThat(relay.requests()).isEmpty();
 
             // As behind a router without hairpin NAT, only the authority reaches the agents by the name.
-            killLeaders(relay, List.of(NEW_ACCOUNT, NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD), () -> renew(SHOP));
+            relay.withhold(List.of(NEW_ACCOUNT, NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD));
+            renew(SHOP);
+            killLeaders(relay, NEW_ACCOUNT, NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD);
+            SHARED.get().awaitReady();
             awaitServed(SHOP, root, "");
 
             resolveTo(AGENTS.values());
             mure("service", "update", "--detach", "--domain-add", API + ":8080", "shop");
             String first = awaitServed(API, root, "");
-            killLeaders(relay, List.of(NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD), () -> renew(API));
-            awaitServed(API, root, first);
+            relay.withhold(List.of(NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD));
+            renew(API);
+            killLeaders(relay, NEW_ORDER);
+            List<String> unvalidated = renewUntilValidated(relay, root, first);
+            killLeaders(relay, VALIDATE, FINALIZE, DOWNLOAD);
+            SHARED.get().awaitReady();
+            awaitServed(API, root, unvalidated.isEmpty() ? first : unvalidated.getLast());
 
-            assertThat(pebble.issuedCount()).isEqualTo(3);
-            assertThat(relay.requests()).filteredOn(FINALIZE::equals).hasSize(3);
+            assertThat(pebble.issuedCount()).isEqualTo(3 + unvalidated.size());
+            assertThat(relay.requests()).filteredOn(FINALIZE::equals).hasSize(3 + unvalidated.size());
             assertThat(relay.requests()).filteredOn(VALIDATE::equals).hasSize(3);
             assertSecretsAreNotShown();
         } finally {
@@ -151,18 +161,32 @@ class AcmeIT {
     }
 
     /** Kills the leader after the authority has processed each of the requests, and before the response arrives. */
-    private static void killLeaders(AcmeRelay relay, List<String> paths, Runnable trigger) {
-        ClusterHarness cluster = SHARED.get();
-        relay.withhold(paths);
-        trigger.run();
+    private static void killLeaders(AcmeRelay relay, String... paths) {
         for (String path : paths) {
             Polling.until("the leader requests " + path, ClusterHarness.CONVERGENCE_TIMEOUT,
                     () -> relay.hasWithheld(path));
-            ManagerNode leader = cluster.awaitLeader();
+            ManagerNode leader = SHARED.get().awaitLeader();
             leader.kill();
             leader.process().start();
         }
-        cluster.awaitReady();
+    }
+
+    /**
+     * Renews again after each order that needed no validation, and returns the chains of those orders. Pebble reuses an
+     * authorization for one order in a hundred, even when it is set to reuse none.
+     */
+    private static List<String> renewUntilValidated(AcmeRelay relay, Path root, String firstChain) {
+        List<String> chains = new ArrayList<>();
+        Polling.until("the leader requests " + VALIDATE, ClusterHarness.CONVERGENCE_TIMEOUT, () -> {
+            String oldChain = chains.isEmpty() ? firstChain : chains.getLast();
+            if (!verifiedChain(API, FIRST_AGENT, root).orElse(oldChain).equals(oldChain)) {
+                chains.add(awaitServed(API, root, oldChain));
+                SHARED.get().awaitReady();
+                renew(API);
+            }
+            return relay.hasWithheld(VALIDATE);
+        });
+        return chains;
     }
 
     /** Waits until curl gets a page from every agent with a verified chain other than the given one, and returns it. */

@@ -20,6 +20,7 @@
 
   <modules>
     <module>common/picocli</module>
+    <module>common/ratis</module>
     <module>proto</module>
     <module>client</module>
     <module>common/features</module>
@@ -298,14 +299,9 @@
       </dependency>
 
       <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-server</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-grpc</artifactId>
-        <version>${ratis.version}</version>
+        <groupId>dev.mure</groupId>
+        <artifactId>mure-ratis</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>

@@ -80,12 +80,8 @@
       <artifactId>grpc-inprocess</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-ratis</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>

@@ -3,11 +3,13 @@ package dev.mure.manager.replication.raft;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,6 +42,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     private final Map<String, CountDownLatch> held = new ConcurrentHashMap<>();
     private final Map<Link, AppendEntriesRequestProto> firstAppends = new ConcurrentHashMap<>();
     private final AtomicInteger snapshotTransfers = new AtomicInteger();
+    private final List<ServerInterceptor> interceptors = new CopyOnWriteArrayList<>();
     private volatile boolean rejectsSnapshots;
     private volatile long bytesPerSecond = Long.MAX_VALUE;
     private volatile Runnable beforeLastSnapshotChunk = () -> {};
@@ -118,7 +121,15 @@ public final class PeerNetwork implements GrpcServices.Customizer {
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return new PeerOnlyFilter(certificate -> false).customize(builder, types).intercept(new FaultInterceptor());
+        NettyServerBuilder customized =
+                new PeerOnlyFilter(certificate -> false).customize(builder, types).intercept(new FaultInterceptor());
+        interceptors.forEach(customized::intercept);
+        return customized;
+    }
+
+    /** Adds an interceptor to the members that start from now on. The last one added runs first. */
+    public void intercept(ServerInterceptor interceptor) {
+        interceptors.add(interceptor);
     }
 
     private record Link(String from, String to) {}
@@ -204,7 +215,8 @@ public final class PeerNetwork implements GrpcServices.Customizer {
         return append.getServerRequest().getReplyId().toStringUtf8();
     }
 
-    private static @Nullable RaftRpcRequestProto header(Object message) {
+    /** Returns the header of a request between members; null for any other message. */
+    public static @Nullable RaftRpcRequestProto header(Object message) {
         return switch (message) {
             case AppendEntriesRequestProto append -> append.getServerRequest();
             case RequestVoteRequestProto vote -> vote.getServerRequest();

@@ -190,6 +190,7 @@
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
     <prometheus.version>1.10.0</prometheus.version>
+    <!-- The edits in common/ratis address the lines of exactly this version. -->
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -251,6 +252,11 @@
       </dependency>
       <dependency>
         <groupId>dev.mure</groupId>
+        <artifactId>mure-ratis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mure</groupId>
         <artifactId>mure-spec</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -299,9 +305,19 @@
       </dependency>
 
       <dependency>
-        <groupId>dev.mure</groupId>
-        <artifactId>mure-ratis</artifactId>
-        <version>${project.version}</version>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-client</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-server-api</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-metrics-api</artifactId>
+        <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
@@ -591,6 +607,11 @@
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.2.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <!-- In the public libraries: writes a pom without this parent, for the archive's Maven repository. -->

@@ -2,11 +2,11 @@ package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.voters.PortProbe;
 import dev.mure.manager.replication.raft.voters.Voter;
-import dev.mure.manager.replication.raft.workarounds.ElectionControl;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import org.apache.ratis.server.impl.ElectionControl;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,7 +64,7 @@ final class EarlyElection implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             // Interrupted by close().
-        } catch (ReflectiveOperationException | RuntimeException e) {
+        } catch (RuntimeException e) {
             if (server.isRunning()) {
                 log.warn("Early elections are disabled; a failover now takes an election timeout", e);
             }
@@ -72,7 +72,7 @@ final class EarlyElection implements AutoCloseable {
     }
 
     /** Returns the id of the leader if it has exited. */
-    private Optional<String> clearLeaderIfExited(ElectionControl control) throws ReflectiveOperationException {
+    private Optional<String> clearLeaderIfExited(ElectionControl control) {
         Optional<String> exited = server.leaderPeerId()
                 .filter(leader -> !leader.equals(server.peerId()))
                 .flatMap(server.voters()::find)
@@ -85,8 +85,7 @@ final class EarlyElection implements AutoCloseable {
     }
 
     /** Campaigns until there is a leader. Retries, because after a lost election Ratis waits a whole timeout. */
-    private void campaign(ElectionControl control, Optional<String> exited)
-            throws ReflectiveOperationException, InterruptedException {
+    private void campaign(ElectionControl control, Optional<String> exited) throws InterruptedException {
         int rank = rank(exited);
         if (rank < 0) {
             return;
@@ -112,7 +111,7 @@ final class EarlyElection implements AutoCloseable {
     }
 
     /** Clears an exited leader again, because its last message may have been processed only after its exit. */
-    private boolean isLeaderless(ElectionControl control, Optional<String> exited) throws ReflectiveOperationException {
+    private boolean isLeaderless(ElectionControl control, Optional<String> exited) {
         Optional<String> leader = server.leaderPeerId();
         return leader.isEmpty() || (leader.equals(exited) && clearLeaderIfExited(control).isPresent());
     }

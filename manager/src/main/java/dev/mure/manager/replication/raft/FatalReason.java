@@ -18,7 +18,8 @@ public record FatalReason(Kind kind, String message) {
         APPLY_FAILED(75, "Out of memory or an internal error while applying an entry."),
         UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that this manager does not"
                 + " have."),
-        CLONED(77, "The data directory is a copy of that of a running manager.");
+        CLONED(77, "The data directory is a copy of that of a running manager."),
+        DAMAGED(78, "The log has lost committed entries, or the leader's log contradicts them. Replace this manager.");
 
         private final int exitCode;
         private final String description;

@@ -4,7 +4,6 @@ import dev.mure.manager.replication.raft.history.HistoryGate;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
-import dev.mure.manager.replication.raft.workarounds.ElectionControl;
 import dev.mure.manager.replication.raft.workarounds.FollowerCommits;
 import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
@@ -26,10 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
@@ -45,16 +41,16 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.ElectionControl;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.ProtoUtils;
 
 /** A narrow facade over the Ratis server in this process. Thread-safe. */
-final class LocalRaftServer implements AutoCloseable {
+final class LocalRaftServer implements LogDamageDetector.Log, AutoCloseable {
 
     static {
         keepRatisFromExiting();
@@ -211,8 +207,14 @@ final class LocalRaftServer implements AutoCloseable {
                 configuration.getLogEntryIndex());
     }
 
-    long commitIndex() {
+    @Override
+    public long commitIndex() {
         return division.getRaftLog().getLastCommittedIndex();
+    }
+
+    @Override
+    public long snapshotIndex() {
+        return division.getRaftLog().getSnapshotIndex();
     }
 
     /**
@@ -229,8 +231,8 @@ final class LocalRaftServer implements AutoCloseable {
         return division.getRaftLog().getFlushIndex();
     }
 
-    /** Returns this member's last entry, in its log or its snapshot; empty if it has none. */
-    Optional<TermIndex> lastEntry() {
+    @Override
+    public Optional<TermIndex> lastEntry() {
         return Optional.ofNullable(division.getRaftLog().getLastEntryTermIndex())
                 .or(() -> Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
                         .map(SnapshotInfo::getTermIndex));
@@ -240,8 +242,7 @@ final class LocalRaftServer implements AutoCloseable {
         return !divisionState().isClosingOrClosed();
     }
 
-    /** @throws ReflectiveOperationException if this version of Ratis does not support it */
-    ElectionControl electionControl() throws ReflectiveOperationException {
+    ElectionControl electionControl() {
         return new ElectionControl(division);
     }
 
@@ -263,49 +264,12 @@ final class LocalRaftServer implements AutoCloseable {
                 .requestVote(HistoryGate.attach(PeerTimeouts.ping(peerId(), peerId, electionTimeout), history)));
     }
 
-    /** Returns the entry with this index, if it is in the log or is the last one of the snapshot. */
-    Optional<TermIndex> entryAt(long index) {
+    @Override
+    public Optional<TermIndex> entryAt(long index) {
         return Optional.ofNullable(division.getRaftLog().getTermIndex(index))
                 .or(() -> Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
                         .map(SnapshotInfo::getTermIndex)
                         .filter(last -> last.getIndex() == index));
-    }
-
-    /**
-     * Makes this member start an election if it has not heard from a leader for the given time. Ratis does so itself,
-     * but not while a request from a leader is outstanding, and snapshot chunks that it rejects count as outstanding
-     * forever.
-     */
-    void campaignIfLeaderless(Duration silence) throws IOException {
-        if (isElectionTimerStuck(silence)) {
-            requestOwnVote(true); // Returns only once Ratis is no longer busy.
-            if (isElectionTimerStuck(silence)) {
-                requestOwnVote(false);
-            }
-        }
-    }
-
-    private boolean isElectionTimerStuck(Duration silence) {
-        FollowerInfoProto follower = roleInfo().getFollowerInfo();
-        return follower.getOutstandingOp() > 0
-                && follower.getLeaderInfo().getLastRpcElapsedTimeMs() >= silence.toMillis();
-    }
-
-    /**
-     * Sends this member a vote request from a candidate with an empty log, which it denies. Unlike a pre-vote, a real
-     * request still starts the next term, in which Ratis resets its count of outstanding requests.
-     */
-    private void requestOwnVote(boolean preVote) throws IOException {
-        RaftRpcRequestProto header = RaftRpcRequestProto.newBuilder()
-                .setRequestorId(server.getId().toByteString())
-                .setReplyId(server.getId().toByteString())
-                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(division.getMemberId().getGroupId()))
-                .build();
-        RaftProtos.RequestVoteReplyProto _ = server.requestVote(RaftProtos.RequestVoteRequestProto.newBuilder()
-                .setServerRequest(header)
-                .setCandidateTerm(currentTerm() + 1)
-                .setPreVote(preVote)
-                .build());
     }
 
     /** Recreates the connection to a peer. Blocks until the old connection is closed. */

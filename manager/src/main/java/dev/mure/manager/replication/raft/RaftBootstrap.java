@@ -98,13 +98,15 @@ public final class RaftBootstrap {
         try {
             VoteFile.requireTerm(identity.groupDir(settings).resolve("current"), 0);
             VotersFile.repair(settings, identity);
-            // Ratis briefly falls back to these members whenever it receives a snapshot. With an empty list, an
-            // election at that moment would close the server.
+            // Ratis falls back to these members if an append removes the stored membership, which a crash during a
+            // snapshot's installation can leave ahead of the log.
             members = VotersFile.members(settings, identity);
         } catch (IOException e) {
             throw toStartException(settings, e);
         }
-        return start(settings, identity, members, environment);
+        // Ratis rejects a group that lacks this member, as that of a member that is joining or leaving does.
+        boolean isListed = members.stream().anyMatch(peer -> peer.getId().toString().equals(identity.peerId()));
+        return start(settings, identity, isListed ? members : List.of(), environment);
     }
 
     private static RaftMember create(RaftSettings settings, RaftIdentity identity, List<RaftPeer> initialMembers,

@@ -56,8 +56,6 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 public final class RaftMember implements AutoCloseable {
 
-    /** Number of maximum election timeouts within which any leader would have made contact. */
-    private static final int LEADERLESS_ELECTION_TIMEOUTS = 5;
     private static final String REMOVED_MESSAGE =
             "the other managers removed this one: to rejoin it needs an empty data directory";
     private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
@@ -79,6 +77,7 @@ public final class RaftMember implements AutoCloseable {
     private final SnapshotWriter snapshotWriter;
     private final AppliedIndexFile appliedIndex;
     private final LocalRaftServer server;
+    private final LogDamageDetector damageDetector;
     private final LeaderTerms leadership;
     private final LeaderWatchdog watchdog;
     private final EarlyElection earlyElection;
@@ -120,11 +119,11 @@ public final class RaftMember implements AutoCloseable {
                         fatalSignal,
                         appliedIndex.recorded(), new Observer()),
                 properties, parameters, followerCommits);
+        damageDetector = new LogDamageDetector(server);
         leadership = new LeaderTerms(server, this::openTerm);
         watchdog = new LeaderWatchdog(server, settings.electionTimeoutMax());
         earlyElection = new EarlyElection(server);
-        supervisor = new RaftSupervisor(server, settings, feed, appliedIndex, fatalSignal,
-                settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
+        supervisor = new RaftSupervisor(server, settings, feed, appliedIndex, fatalSignal, damageDetector, histories);
         connections = new PeerConnections(server, histories,
                 () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
         voterHealth = new VoterHealth(server, leadership, settings);
@@ -470,6 +469,16 @@ public final class RaftMember implements AutoCloseable {
         public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
             VotersFile.write(settings, identity, TermIndex.valueOf(term, index), configuration);
             connections.refresh();
+        }
+
+        @Override
+        public void onLeaderNamed(TermIndex entry) {
+            damageDetector.onLeaderNamed(entry);
+        }
+
+        @Override
+        public boolean isLogDamaged() {
+            return damageDetector.isDamaged();
         }
 
         @Override

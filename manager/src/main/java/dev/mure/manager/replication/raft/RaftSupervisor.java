@@ -4,9 +4,11 @@ import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.disk.DiskCheck;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.raft.history.PeerHistories;
 import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
@@ -28,25 +30,23 @@ final class RaftSupervisor implements AutoCloseable {
     private final StateFeed feed;
     private final AppliedIndexFile appliedIndex;
     private final FatalErrorSignal fatalSignal;
-    private final Duration leaderlessTimeout;
+    private final LogDamageDetector damageDetector;
+    private final PeerHistories histories;
     private final Thread thread;
     private final AtomicBoolean diskCheckRequested = new AtomicBoolean();
     private long lastApplied = Long.MIN_VALUE;
     private int checksWithoutProgress;
 
-    /**
-     * Creates the supervisor; {@link #start} starts it.
-     *
-     * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
-     */
+    /** Creates the supervisor; {@link #start} starts it. */
     RaftSupervisor(LocalRaftServer server, RaftSettings settings, StateFeed feed, AppliedIndexFile appliedIndex,
-            FatalErrorSignal fatalSignal, Duration leaderlessTimeout) {
+            FatalErrorSignal fatalSignal, LogDamageDetector damageDetector, PeerHistories histories) {
         this.server = server;
         this.settings = settings;
         this.feed = feed;
         this.appliedIndex = appliedIndex;
         this.fatalSignal = fatalSignal;
-        this.leaderlessTimeout = leaderlessTimeout;
+        this.damageDetector = damageDetector;
+        this.histories = histories;
         thread = Thread.ofPlatform().name("raft-supervisor").daemon()
                 .unstarted(new RestartingLoop(this::watch, log::error));
     }
@@ -80,11 +80,7 @@ final class RaftSupervisor implements AutoCloseable {
             checkDisk();
         }
         appliedIndex.onFlushed(server.flushIndex());
-        try {
-            server.campaignIfLeaderless(leaderlessTimeout);
-        } catch (IOException | RuntimeException e) { // Retried at the next check; the remaining checks still run.
-            log.debug("Skipping election check: Ratis is not running", e);
-        }
+        checkLog();
         long applied = feed.logIndex();
         checksWithoutProgress =
                 applied != lastApplied || applied >= server.commitIndex() ? 0 : checksWithoutProgress + 1;
@@ -94,6 +90,15 @@ final class RaftSupervisor implements AutoCloseable {
                     "log index " + server.commitIndex() + " is committed, but nothing was applied after "
                             + applied + " for " + POLL_INTERVAL.multipliedBy(MAX_CHECKS_WITHOUT_PROGRESS).toSeconds()
                             + " s");
+        }
+    }
+
+    private void checkLog() {
+        Optional<String> damage = damageDetector.poll(() -> !histories.current().conflicting().isEmpty());
+        if (damage.isPresent()) {
+            fatalSignal.raise(FatalReason.Kind.DAMAGED, "the log in " + settings.raftDir() + " is damaged ("
+                    + damage.get() + "): remove this node on another manager, move " + settings.dataDir()
+                    + " aside and join as a new manager");
         }
     }
 

@@ -14,7 +14,6 @@ import dev.mure.manager.replication.raft.disk.LogCheck;
 import dev.mure.manager.replication.raft.disk.LogOverlap;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.raft.workarounds.SnapshotReload;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
@@ -41,6 +40,7 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LogAuditor;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -59,13 +59,13 @@ import org.slf4j.LoggerFactory;
  * then closes the server, on every member and again after every restart. The only exception is an entry that this
  * version must not skip, where closing is intended.
  */
-final class ReplicatedState extends BaseStateMachine {
+final class ReplicatedState extends BaseStateMachine implements LogAuditor {
 
     /**
      * Callbacks of the state machine. Called on Ratis' threads, some with its locks held, so they must only hand work
      * off.
      */
-    interface Observer {
+    interface Observer extends LogAuditor {
         /** Called when the leader, term or membership may have changed. */
         void onLeadershipChanged();
 
@@ -162,7 +162,8 @@ final class ReplicatedState extends BaseStateMachine {
     private void requireInstallable() {
         try {
             Path incomingDir = incomingDir();
-            Optional<String> conflict = findConflict(incomingDir);
+            Optional<String> conflict =
+                    SnapshotDirectory.findReceived(incomingDir).flatMap(new LogOverlap(division())::findConflict);
             if (conflict.isPresent()) {
                 Directories.deleteTree(incomingDir);
                 RuntimeException rejection = new IllegalStateException("snapshot rejected: " + conflict.get());
@@ -172,14 +173,6 @@ final class ReplicatedState extends BaseStateMachine {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private Optional<String> findConflict(Path incomingDir) throws IOException {
-        if (SnapshotReload.isInProgress(division())) {
-            // Ratis would never load this snapshot, and then apply nothing more.
-            return Optional.of("the previous snapshot is still loading");
-        }
-        return SnapshotDirectory.findReceived(incomingDir).flatMap(new LogOverlap(division())::findConflict);
     }
 
     /** Ratis does not sync a received snapshot to disk, yet drops the log that the snapshot replaces. */
@@ -370,6 +363,16 @@ final class ReplicatedState extends BaseStateMachine {
         // Report the root cause: the failing Ratis task may only repeat that an earlier one failed.
         fatalSignal.raise(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
         observer.onLeadershipLost();
+    }
+
+    @Override
+    public void onLeaderNamed(TermIndex entry) {
+        observer.onLeaderNamed(entry);
+    }
+
+    @Override
+    public boolean isLogDamaged() {
+        return observer.isLogDamaged();
     }
 
     /** Only adopts a snapshot that the writer has finished; writing one here would block the apply thread. */

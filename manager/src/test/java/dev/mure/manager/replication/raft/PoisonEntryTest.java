@@ -205,6 +205,14 @@ class PoisonEntryTest {
         public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {}
 
         @Override
+        public void onLeaderNamed(TermIndex entry) {}
+
+        @Override
+        public boolean isLogDamaged() {
+            return false;
+        }
+
+        @Override
         public void onClosed() {}
     }
 }

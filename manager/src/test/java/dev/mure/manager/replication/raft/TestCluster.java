@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -101,10 +102,13 @@ public final class TestCluster implements AutoCloseable {
 
     /** Starts a member that waits to be admitted. */
     public RaftMember startJoiner(String nodeId) throws Exception {
+        return startJoiner(nodeId, members.getFirst().identity().groupId());
+    }
+
+    /** Starts a member that waits to be admitted to the given group. */
+    public RaftMember startJoiner(String nodeId, UUID groupId) throws Exception {
         RaftSettings fresh = freshSettings();
-        RaftMember member =
-                RaftBootstrap.join(fresh, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId,
-                        environment(fresh));
+        RaftMember member = RaftBootstrap.join(fresh, CLUSTER_ID, groupId, nodeId, environment(fresh));
         add(member, fresh);
         return member;
     }

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The election timeout is longer than these tests wait, so every election is an early one. They therefore also fail if
- * a new version of Ratis breaks the reflection in {@code ElectionControl}.
- */
+/** The election timeout is longer than these tests wait, so every election is an early one. */
 @Timeout(120)
 @Tag("long")
 @Tag("raft")

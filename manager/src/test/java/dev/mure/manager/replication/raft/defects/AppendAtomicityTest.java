@@ -45,7 +45,9 @@ class AppendAtomicityTest {
 
             Call<AppendResult> current = Call.start(() -> {
                 assertThat(group.append(2, FIRST, writes(2, 1, 2))).isEqualTo(AppendResult.SUCCESS);
-                return group.commit(2, at(2, 2));
+                AppendResult committed = group.commit(2, at(2, 2));
+                group.awaitApplied(2);
+                return committed;
             });
             current.advance("appendEntriesAsync");
             stall.resume();

@@ -52,6 +52,7 @@ class SnapshotInstallationTest {
 
     /** The log would start after the second snapshot, the state end at the first, and nothing be applied again. */
     @Test
+    @Timeout(45) // A member in that state does not close either.
     void aSnapshotThatArrivesWhileAnotherIsLoadingIsLoadedToo() throws Exception {
         try (ScriptedGroup group = new ScriptedGroup(dir, THREE);
                 Stall load = Internals.stallAfterLoad(group.member())) {

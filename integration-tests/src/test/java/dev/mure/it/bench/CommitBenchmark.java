@@ -6,7 +6,9 @@ import dev.mure.it.bench.store.EtcdStore;
 import dev.mure.it.bench.store.MureStore;
 import dev.mure.it.bench.store.ReplicatedStore;
 import dev.mure.it.bench.store.WriteLoad;
+import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.lab.Distribution;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +18,7 @@ import java.util.Optional;
 /**
  * Measures the latency of a 256-byte write for one client, and the throughput of acknowledged writes for many clients,
  * on three members that fsync their logs: cold, right after their start, and again after a warm-up. If {@code etcd} is
- * installed, measures it in the same run.
+ * installed, measures it in the same run; with {@code --previous}, also the latest release.
  */
 final class CommitBenchmark implements Benchmark {
 
@@ -29,7 +31,7 @@ final class CommitBenchmark implements Benchmark {
 
     @Override
     public List<String> flags() {
-        return List.of("--no-etcd");
+        return List.of("--no-etcd", "--previous");
     }
 
     @Override
@@ -43,10 +45,13 @@ final class CommitBenchmark implements Benchmark {
         Duration duration = Duration.ofSeconds(options.number("--seconds", 10));
         Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 200));
         json.addProperty("warm_up_s", warmUp.toSeconds());
-        try (ReplicatedStore mure = MureStore.start(throughLeader)) {
-            measure(mure, "cold", clients, duration, json);
-            warmUp(mure, clients, warmUp);
-            measure(mure, "warm", clients, duration, json);
+        measureMure(Distribution.ofThisBuild(), throughLeader, clients, duration, warmUp, json);
+        if (options.has("--previous")) {
+            BenchMain.progress("The same with the previous release");
+            JsonObject previous = new JsonObject();
+            measureMure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), throughLeader, clients,
+                    duration, warmUp, previous);
+            json.add("previous", previous);
         }
         Optional<Path> etcd = options.has("--no-etcd") ? Optional.empty() : ThirdPartyTools.findOnPath("etcd");
         if (etcd.isPresent()) {
@@ -57,6 +62,15 @@ final class CommitBenchmark implements Benchmark {
             }
         }
         return json;
+    }
+
+    private static void measureMure(Distribution distribution, boolean throughLeader, int clients, Duration duration,
+            Duration warmUp, JsonObject json) throws IOException, InterruptedException {
+        try (ReplicatedStore mure = MureStore.start(distribution, throughLeader)) {
+            measure(mure, "cold", clients, duration, json);
+            warmUp(mure, clients, warmUp);
+            measure(mure, "warm", clients, duration, json);
+        }
     }
 
     /**

@@ -3,10 +3,13 @@ package dev.mure.it.bench;
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
+import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Distribution;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.Network;
 import dev.mure.lab.control.ControlException;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -27,6 +30,8 @@ import java.util.stream.Stream;
  *
  * <p>With {@code --rollout}, kills the leader during a rolling update of plain processes on two agents, and measures
  * the time until the update continues.
+ *
+ * <p>With {@code --previous}, repeats the measurement with the latest release.
  */
 final class FailoverBenchmark implements Benchmark {
 
@@ -45,37 +50,37 @@ final class FailoverBenchmark implements Benchmark {
 
     @Override
     public List<String> flags() {
-        return List.of("--silent", "--planned", "--rollout");
+        return List.of("--silent", "--planned", "--rollout", "--previous");
     }
 
     @Override
     public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
-        int kills = options.number("--kills", 20);
+        int kills = kills(options);
         if (Stream.of("--silent", "--planned", "--rollout").filter(options::has).count() > 1) {
             throw new IllegalArgumentException(
                     "--silent, --planned and --rollout are separate benchmarks: specify only one");
         }
         if (options.has("--silent")) {
             JsonObject json = measure("leader SIGSTOP -> next write acknowledged through another manager, 3 managers",
-                    0, kills, _ -> FailoverBenchmark::pauseAndWrite);
+                    0, options, _ -> FailoverBenchmark::pauseAndWrite);
             NomadFailover.measure(kills, /* silent= */ true, json);
             return json;
         }
         if (options.has("--planned")) {
             return measure(
                     "leader SIGTERM: longest time between two acknowledged writes of a client of another manager, 3 managers",
-                    0, kills, _ -> FailoverBenchmark::stopAndWrite);
+                    0, options, _ -> FailoverBenchmark::stopAndWrite);
         }
         if (options.has("--rollout")) {
             return measure(
                     "leader SIGKILL in a rolling update -> two more new tasks RUNNING, 3 managers, 2 agents with processes",
-                    2, kills, cluster -> {
+                    2, options, cluster -> {
                         InterruptedRollout rollout = InterruptedRollout.prepare(cluster);
                         return (leader, other, _) -> rollout.killLeaderDuringUpdate(leader, other);
                     });
         }
         JsonObject json = measure("leader SIGKILL -> next write acknowledged through another manager, 3 managers",
-                0, kills, _ -> FailoverBenchmark::killAndWrite);
+                0, options, _ -> FailoverBenchmark::killAndWrite);
         NomadFailover.measure(kills, /* silent= */ false, json);
         return json;
     }
@@ -90,10 +95,28 @@ final class FailoverBenchmark implements Benchmark {
         Interruption create(ClusterHarness cluster) throws InterruptedException;
     }
 
-    private static JsonObject measure(String description, int agents, int kills, InterruptionFactory factory)
+    private static int kills(CommandLineOptions options) {
+        return options.number("--kills", 20);
+    }
+
+    private static JsonObject measure(String description, int agents, CommandLineOptions options,
+            InterruptionFactory factory) throws IOException, InterruptedException {
+        JsonObject json = new JsonObject();
+        json.addProperty("measured", description);
+        sample(Distribution.ofThisBuild(), agents, kills(options), factory).describe(json);
+        if (options.has("--previous")) {
+            BenchMain.progress("The same with the previous release");
+            Distribution previous = PreviousVersion.distribution(PreviousVersion.commits().getLast());
+            sample(previous, agents, kills(options), factory).describe(json, "previous_");
+        }
+        return json;
+    }
+
+    private static Measurements sample(Distribution distribution, int agents, int kills, InterruptionFactory factory)
             throws IOException, InterruptedException {
         Measurements samples = new Measurements();
-        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, agents), new AgentRuntime.Processes(),
+                new Network.Loopback(), distribution)) {
             Interruption interruption = factory.create(cluster);
             for (int i = 1; i <= kills; i++) {
                 ManagerNode leader = cluster.awaitLeader();
@@ -104,10 +127,7 @@ final class FailoverBenchmark implements Benchmark {
                 cluster.awaitReady();
             }
         }
-        JsonObject json = new JsonObject();
-        json.addProperty("measured", description);
-        samples.describe(json);
-        return json;
+        return samples;
     }
 
     private static Duration stopAndWrite(ManagerNode leader, ManagerNode other, String prefix)

@@ -6,7 +6,9 @@ import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Distribution;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.Network;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.UpdateNodeRequest;
@@ -33,8 +35,9 @@ public final class MureStore implements ReplicatedStore {
     }
 
     /** Starts the cluster. Clients write through the leader or through a follower. */
-    public static MureStore start(boolean throughLeader) {
-        ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
+    public static MureStore start(Distribution distribution, boolean throughLeader) {
+        ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes(),
+                new Network.Loopback(), distribution);
         ManagerNode leader = cluster.awaitLeader();
         String nodeId = cluster.control().nodes().getFirst().getNode().getId();
         return new MureStore(cluster, throughLeader ? leader : cluster.follower(), nodeId);

@@ -8,7 +8,8 @@ updates:
       # These must be upgraded together; see pom.xml.
       grpc:
         patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*"]
-      # One pull request, because each runs six long jobs.
+      # One pull request, because each runs six long jobs. Ratis gets its own, which fails until the edits in
+      # common/ratis are adapted.
       other:
         patterns: ["*"]
         exclude-patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*", "org.apache.ratis:*"]

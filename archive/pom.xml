@@ -30,7 +30,7 @@
       <artifactId>mure-agent</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- These two are repackaged inside Mure's jars. -->
+    <!-- These four are repackaged inside Mure's jars. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -40,6 +40,16 @@
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
       <version>${htm.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-server</artifactId>
+      <version>${ratis.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-grpc</artifactId>
+      <version>${ratis.version}</version>
     </dependency>
     <!-- Only for the build order. -->
     <dependency>
@@ -71,8 +81,10 @@
                 <goals>
                   <goal>makeBom</goal>
                 </goals>
-                <phase>package</phase>
+                <phase>prepare-package</phase>
                 <configuration>
+                  <!-- layout.xml turns this file into bom.json. -->
+                  <outputName>dependencies-bom</outputName>
                   <projectType>application</projectType>
                   <includeProvidedScope>false</includeProvidedScope>
                   <outputFormat>json</outputFormat>

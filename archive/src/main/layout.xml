@@ -57,7 +57,26 @@
     </sequential>
   </macrodef>
 
-  <target name="all">
+  <!-- The bill of materials lists the two modules in mure-ratis under Ratis' own coordinates, by which scanners find
+       their vulnerabilities. This marks them as modified, and drops the hashes of the official jars, which are not shipped. -->
+  <available property="has.bom" file="${project.build.directory}/dependencies-bom.json" />
+  <target name="bom" if="has.bom">
+    <property name="bom" location="${project.build.directory}/bom.json" />
+    <property name="patched" value='"bom-ref" : "pkg:maven/org\.apache\.ratis/ratis-(?:server|grpc)@' />
+    <property name="notes" value="Modified by the Mure project, and shipped in mure-ratis. licenses/mure-ratis/EDITS lists the changes." />
+    <copy file="${project.build.directory}/dependencies-bom.json" tofile="${bom}" overwrite="true" />
+    <replaceregexp file="${bom}" encoding="UTF-8" flags="g" match='(${patched}[^{}]*)"hashes" : \[[^\]]*\]'
+                   replace='\1"modified" : true, "pedigree" : { "patches" : [ { "type" : "unofficial" } ], "notes" : "${notes}" }' />
+    <fail message="${bom} does not mark Ratis as modified: adapt archive/src/main/layout.xml to its format">
+      <condition>
+        <not>
+          <resourcecontains resource="${bom}" substring="${notes}" />
+        </not>
+      </condition>
+    </fail>
+  </target>
+
+  <target name="all" depends="bom">
     <delete dir="${out}" />
     <library name="proto" sources="target/generated-sources/protobuf" />
     <library name="client" />
@@ -74,6 +93,9 @@
     <copy todir="${out}/licenses" includeEmptyDirs="false">
       <fileset dir="${basedir}/src/main/licenses" />
       <fileset dir="${project.build.directory}/license-files" />
+    </copy>
+    <copy todir="${out}/licenses/mure-ratis">
+      <fileset dir="${basedir}/../common/ratis/target/classes/META-INF" includes="NOTICE,EDITS" />
     </copy>
     <copy todir="${out}/proto">
       <fileset dir="${basedir}/../proto/src/main/protobuf" />

@@ -109,7 +109,33 @@ archive() {
     mkdir "$work/archive"
     tar -xzf target/mure-*.tar.gz -C "$work/archive" --strip-components 1
     assert_caches_are_accepted "$work/archive/bin/mure"
+    assert_ratis_is_patched "$work/archive"
     rm -r "$work/archive"
+    assert_bom_marks_ratis_as_modified
+}
+
+# assert_ratis_is_patched INSTALLATION: an official jar beside ours could hide the fixes.
+assert_ratis_is_patched() {
+    local class jars module
+    for class in server/impl/RaftServerImpl grpc/server/GrpcLogAppender; do
+        jars=$(cd "$1/lib" && grep -lF "org/apache/ratis/$class.class" -- *.jar | xargs)
+        [[ $jars =~ ^mure-ratis-[^\ ]*$ ]] || fail "$class must be only in mure-ratis, but is in: $jars"
+    done
+    for module in ratis-server ratis-grpc; do
+        grep -F "org.apache.ratis:$module:" "$1/licenses/THIRD-PARTY.txt"
+        ls "$1/licenses/$module"/META-INF/{LICENSE,NOTICE}
+    done
+    grep 'modified by the Mure project' "$1/licenses/mure-ratis/NOTICE"
+    diff <(ls ../common/ratis/src/main/edits) <(sed -n 's/^==> \(.*\) <==$/\1/p' "$1/licenses/mure-ratis/EDITS")
+}
+
+# Scanners need the coordinates of the official release.
+assert_bom_marks_ratis_as_modified() {
+    local version modified
+    version=$(sed -n 's|.*<ratis.version>\(.*\)</.*|\1|p' ../pom.xml)
+    modified=$(jq -r '.components[] | select(.modified and .pedigree.patches and (.hashes | not)) | .purl' ../archive/target/bom.json | sort)
+    diff <(printf "pkg:maven/org.apache.ratis/%s@$version?type=jar\n" ratis-grpc ratis-server) - <<<"$modified" ||
+        fail 'the bill of materials does not mark exactly the patched modules of Ratis as modified'
 }
 
 # A missing provider makes Java search the class path, which delays every program's first TLS connection.
@@ -124,6 +150,7 @@ manual() {
     [ "$older" = "$deb" ] || { skip 'the older package is installed'; return; }
     assert_caches_are_accepted "$work/root1/usr/bin/mure"
     assert_security_providers_exist "$work/root1/usr/lib/mure/runtime"
+    assert_ratis_is_patched "$work/root1/usr/lib/mure"
     ! cmp -s /etc/ssl/certs/java/cacerts "$work/root1/usr/lib/mure/runtime/lib/security/cacerts" ||
         fail "the package contains the build machine's CAs"
     on 1 'mure help on-call | grep "^MOST MANAGERS ARE GONE"

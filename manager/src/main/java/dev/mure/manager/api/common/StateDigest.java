@@ -1,8 +1,12 @@
 package dev.mure.manager.api.common;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Parser;
+import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.SnapshotRecord;
+import dev.mure.v1.Task;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -11,27 +15,64 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 
-/** Hashes the state, to verify that managers that applied the same entries have identical state. */
+/**
+ * Hashes the state, to verify that managers that applied the same entries have identical state. A manager keeps what an
+ * earlier or later release applied on it, so everything that releases apply differently must be left out here.
+ */
 public final class StateDigest {
+
+    /** Unknown fields were left by a newer release, which may have set them on some managers only. */
+    private static final Parser<SnapshotRecord> KNOWN_FIELDS = DiscardUnknownFieldsParser.wrap(SnapshotRecord.parser());
 
     private StateDigest() {}
 
     /**
-     * Returns the SHA-256 of everything that a snapshot of the state would contain, including its index and clock.
-     * Takes as long as writing a snapshot to memory.
+     * Returns the SHA-256 of the comparable content of a snapshot of the state, including its index and clock. Takes
+     * about as long as writing and reading a snapshot in memory.
      */
     public static ByteString of(ClusterState state) {
         MessageDigest digest = sha256();
         try (OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest)) {
-            state.snapshotHeader().build().writeDelimitedTo(out);
+            // Both cleared fields depend on the expired requests.
+            state.snapshotHeader().clearRequestHorizon().clearRecords().build().writeDelimitedTo(out);
             for (Iterator<SnapshotRecord> records = state.records().iterator(); records.hasNext();) {
-                // A manager estimates the horizon when it reads the snapshot of an older release.
-                records.next().toBuilder().clearEventHorizon().build().writeDelimitedTo(out);
+                SnapshotRecord record = records.next();
+                if (!isExpiredRequest(record, state)) {
+                    KNOWN_FIELDS.parseFrom(normalize(record).toByteString()).writeDelimitedTo(out);
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return ByteString.copyFrom(digest.digest());
+    }
+
+    /** A no-op request evicts the expired requests, but only on the releases that store no-ops. */
+    private static boolean isExpiredRequest(SnapshotRecord record, ClusterState state) {
+        return record.hasRequest()
+                && record.getRequest().getClockMillis() < state.clockMillis() - Applier.REQUEST_RETENTION_MILLIS;
+    }
+
+    private static SnapshotRecord normalize(SnapshotRecord record) {
+        if (record.hasTask()) {
+            return record.toBuilder().setTask(normalize(record.getTask())).build();
+        }
+        // Older releases drop these, also while the leader still writes them because it has not noticed a downgrade.
+        return record.toBuilder().clearEvents().clearEventHorizon().clearNoOps().build();
+    }
+
+    private static Task normalize(Task task) {
+        Task.Builder normalized = task.toBuilder();
+        // Older releases do not record this time.
+        normalized.getDesiredBuilder().clearClockMillis();
+        if (task.hasLeaving()) {
+            normalized.getLeavingBuilder().getOrderBuilder().clearClockMillis();
+        }
+        // The message of a discarded unknown task is not in the log, and was reworded.
+        if (task.getServiceId().isEmpty()) {
+            normalized.getStatusBuilder().clearMessage();
+        }
+        return normalized.build();
     }
 
     private static MessageDigest sha256() {

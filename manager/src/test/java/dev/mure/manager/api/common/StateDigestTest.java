@@ -1,13 +1,31 @@
 package dev.mure.manager.api.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Named.named;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.DiscardUnknownTask;
+import dev.mure.v1.Event;
+import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NoOpRecord;
 import dev.mure.v1.PutNode;
+import dev.mure.v1.RequestRecord;
+import dev.mure.v1.SnapshotRecord;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class StateDigestTest {
 
@@ -19,6 +37,106 @@ class StateDigestTest {
         assertThat(StateDigest.of(restored)).isEqualTo(StateDigest.of(state));
         assertThat(StateDigest.of(withNode("n2", 1000))).isNotEqualTo(StateDigest.of(state));
         assertThat(StateDigest.of(withNode("n1", 1001))).as("its clock").isNotEqualTo(StateDigest.of(state));
+    }
+
+    static Stream<Named<Consumer<SnapshotRecord.Builder>>> differencesBetweenReleases() {
+        UnknownFieldSet unknown = UnknownFieldSet.newBuilder()
+                .addField(999, UnknownFieldSet.Field.newBuilder().addVarint(1).build()).build();
+        return Stream.of(
+                named("no events", SnapshotRecord.Builder::clearEvents),
+                named("an estimated event horizon", record -> record.getEventHorizonBuilder().setIndex(1)),
+                named("no no-op records", SnapshotRecord.Builder::clearNoOps),
+                named("no time of the desired state", inTasks(task -> task.getDesiredBuilder().clearClockMillis())),
+                named("no time of the state before leaving", inTasks(task -> {
+                    if (task.hasLeaving()) {
+                        task.getLeavingBuilder().getOrderBuilder().clearClockMillis();
+                    }
+                })),
+                named("the earlier message of a discarded task", inTasks(task -> {
+                    if (task.getId().equals("unknown")) {
+                        task.getStatusBuilder().setMessage("held by an agent, known to nobody");
+                    }
+                })),
+                named("a newer release's field", inTasks(task -> task.getStatusBuilder().setUnknownFields(unknown))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("differencesBetweenReleases")
+    void ignoresWhatReleasesApplyDifferently(Consumer<SnapshotRecord.Builder> otherRelease) {
+        ClusterState state = withEverything();
+        ClusterState other = edited(state, otherRelease);
+        assertThat(other.records().toList()).isNotEqualTo(state.records().toList());
+        assertThat(StateDigest.of(other)).isEqualTo(StateDigest.of(state));
+    }
+
+    static Stream<Named<Consumer<SnapshotRecord.Builder>>> realDifferences() {
+        return Stream.of(
+                named("a desired state",
+                        inTasks(task -> task.getDesiredBuilder().setState(TaskState.TASK_STATE_REMOVE))),
+                named("a task's message", inTasks(task -> task.getStatusBuilder().setMessage("other"))),
+                named("a task that is not leaving", inTasks(Task.Builder::clearLeaving)),
+                named("a retained request", record -> {
+                    if (record.hasRequest()) {
+                        record.getRequestBuilder().setId("other");
+                    }
+                }),
+                named("the cluster", record -> {
+                    if (record.hasCluster()) {
+                        record.getClusterBuilder().setEpoch(7);
+                    }
+                }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("realDifferences")
+    void coversTheRestOfThoseRecords(Consumer<SnapshotRecord.Builder> damage) {
+        ClusterState state = withEverything();
+        assertThat(StateDigest.of(edited(state, damage))).isNotEqualTo(StateDigest.of(state));
+    }
+
+    @Test
+    void ignoresTheExpiredRequestsThatAReleaseWithoutNoOpsRetains() {
+        ClusterState state = withEverything();
+        Transaction.Builder later =
+                Transaction.newBuilder().setClockMillis(state.clockMillis() + Applier.REQUEST_RETENTION_MILLIS + 1);
+        ClusterState older = Applier.applyAhead(state, later.build()).state();
+        ClusterState newer =
+                Applier.applyAhead(state, later.setNoOp(NoOpRecord.newBuilder().setId("later")).build()).state();
+        assertThat(List.of(older.requestCount(), newer.requestCount())).containsExactly(1, 0);
+        assertThat(StateDigest.of(older)).isEqualTo(StateDigest.of(newer));
+    }
+
+    private static Consumer<SnapshotRecord.Builder> inTasks(Consumer<Task.Builder> edit) {
+        return record -> {
+            if (record.hasTask()) {
+                edit.accept(record.getTaskBuilder());
+            }
+        };
+    }
+
+    private static ClusterState edited(ClusterState state, Consumer<SnapshotRecord.Builder> edit) {
+        return ClusterState.restore(state.snapshotHeader().build(), state.records().map(record -> {
+            SnapshotRecord.Builder builder = record.toBuilder();
+            edit.accept(builder);
+            return builder.build();
+        }).iterator());
+    }
+
+    private static ClusterState withEverything() {
+        DesiredState desired =
+                DesiredState.newBuilder().setState(TaskState.TASK_STATE_SHUTDOWN).setClockMillis(900).build();
+        Transaction transaction = Transaction.newBuilder()
+                .setClockMillis(1000)
+                .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")))
+                .addMutations(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t").setServiceId("s")
+                        .setDesired(desired).setLeaving(Leaving.newBuilder().setOrder(desired))))
+                .addMutations(Mutation.newBuilder()
+                        .setDiscardUnknownTask(DiscardUnknownTask.newBuilder().setTaskId("unknown").setNodeId("n1")))
+                .setRequest(RequestRecord.newBuilder().setId("request"))
+                .setNoOp(NoOpRecord.newBuilder().setId("no-op"))
+                .addEvents(Event.newBuilder().setId("c"))
+                .build();
+        return Applier.applyAhead(ClusterState.empty(), transaction).state();
     }
 
     private static ClusterState withNode(String id, long clockMillis) {

@@ -188,6 +188,18 @@ history_was_lost() {
     await_health 1
 }
 
+# The states are equal here; StatesDifferIT alters them.
+managers_disagree() {
+    local NODE=n1 before
+    before=$(on 1 "$tasks")
+    do_step 1 2
+    await_step 2 1 "$all_replicas"
+    do_step 3 2
+    await_step 4 2 "$online" 'no problems found'
+    await_health 1
+    assert_still_running 1 "$before"
+}
+
 a_node_takes_no_tasks() {
     local NODE=n3 runtime='sed -i "s/--runtime [a-z]*/--runtime $runtime/" /etc/mure/agent.env; systemctl restart mure-agent'
     on 1 'mure node update --quiet --availability drain --wait n3'

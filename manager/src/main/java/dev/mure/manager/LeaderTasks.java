@@ -1,11 +1,13 @@
 package dev.mure.manager;
 
+import dev.mure.features.MureVersion;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.control.ManagerObserver;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
 import dev.mure.manager.api.forwarding.ReadIndex;
 import dev.mure.manager.api.metrics.LeaderMetrics;
 import dev.mure.manager.certificates.CertificateController;
+import dev.mure.manager.lifecycle.cluster.StateComparer;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
 import dev.mure.manager.notifications.NotificationMonitor;
@@ -73,6 +75,8 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration NOTIFICATION_MONITOR_INTERVAL = Duration.ofSeconds(5);
     /** Slack accepts one message per second. */
     private static final Duration NOTIFICATION_SEND_INTERVAL = Duration.ofSeconds(1);
+    /** Separates the two comparisons that a report needs. Most polls compare nothing. */
+    private static final Duration STATE_COMPARISON_INTERVAL = Duration.ofSeconds(30);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(2);
 
@@ -92,6 +96,7 @@ final class LeaderTasks implements LeadershipListener {
     private final ManagerObserver observer;
     private final LeaderFailures failures;
     private final ReadIndex readIndex;
+    private final StateComparer.SampleSource stateSamples;
     private final RandomGenerator random;
     /** The tasks of the open term. */
     private List<LeaderTask> tasks = List.of();
@@ -104,7 +109,8 @@ final class LeaderTasks implements LeadershipListener {
     LeaderTasks(RaftMember member, TermDecisions leadership, ManagerLevel.Query managerLevels, IdSource ids,
             NewCluster newCluster, LeaderMetrics metrics, DataKeys keys, LeaderChangeSignal leaderChanges,
             RouteAcks routeAcks, DivergenceReports divergenceReports, VerdictRecorder.RequestSource requests,
-            ManagerObserver observer, LeaderFailures failures, ReadIndex readIndex, RandomGenerator random) {
+            ManagerObserver observer, LeaderFailures failures, ReadIndex readIndex,
+            StateComparer.SampleSource stateSamples, RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
         this.decisions = leadership.withoutConfirmation();
@@ -120,6 +126,7 @@ final class LeaderTasks implements LeadershipListener {
         this.observer = observer;
         this.failures = failures;
         this.readIndex = readIndex;
+        this.stateSamples = stateSamples;
         this.random = random;
         this.round = new PlanningRound(Planners.inOrder(ids));
     }
@@ -159,6 +166,9 @@ final class LeaderTasks implements LeadershipListener {
                 new DivergenceRecorder(term, divergenceReports, member.histories()::current,
                         member.recoveryMarker()::exists,
                         DIVERGENCE_INTERVAL),
+                new StateComparer(term, MureVersion.CURRENT,
+                        () -> member.voterHealth().reachableVoters(UNRESPONSIVE_AFTER), stateSamples, failures,
+                        STATE_COMPARISON_INTERVAL),
                 new StackController(term, managerLevels, ids, stackFailures, STACK_RECONCILE_INTERVAL));
     }
 

@@ -1,5 +1,7 @@
 package dev.mure.manager;
 
+import dev.mure.features.MureVersion;
+import dev.mure.manager.api.common.StateDigest;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.EventWatches;
 import dev.mure.manager.api.control.ExplainCalls;
@@ -82,6 +84,8 @@ import dev.mure.manager.lifecycle.cluster.RaftMembership;
 import dev.mure.manager.lifecycle.cluster.RaftView;
 import dev.mure.manager.lifecycle.cluster.ReachableLeader;
 import dev.mure.manager.lifecycle.cluster.StallMonitor;
+import dev.mure.manager.lifecycle.cluster.StateComparer;
+import dev.mure.manager.lifecycle.cluster.StateSampler;
 import dev.mure.manager.lifecycle.cluster.SwarmView;
 import dev.mure.manager.lifecycle.join.ManagerRenewal;
 import dev.mure.manager.lifecycle.join.NewCluster;
@@ -180,7 +184,7 @@ final class ManagerServer {
                 new NewCluster(directory, options.name(), options.autolock(), random),
                 new LeaderMetrics(metrics, cluster.leadership, cluster.failures, System::nanoTime), keys,
                 cluster.leaderChanges, agents.routeAcks, agents.divergenceReports, agents.traffic::count,
-                cluster.observer, cluster.failures, cluster.raft, random);
+                cluster.observer, cluster.failures, cluster.raft, StateComparer.SampleSource.of(channels), random);
         autolock = new Autolock(member.feed(), keys);
         cloneCheck = CloneCheck.watch(options, nodeId, member, channels);
         EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
@@ -291,7 +295,9 @@ final class ManagerServer {
     private ServerServiceDefinition peerService(DataKeys keys) {
         return withForwarding(new PeerService(cluster.decisions, cluster.state, cluster.raft, cluster.membership,
                 keys::ring, agents.dispatcher, agents.reporter, agents.divergenceReports, cluster.failures,
-                new StateCopySender(member::copyFor))
+                new StateCopySender(member::copyFor),
+                new StateSampler(member.peerId(), MureVersion.CURRENT, member.feed(), StateDigest::of,
+                        StateSampler.MAX_WAIT))
                 .bindService());
     }
 

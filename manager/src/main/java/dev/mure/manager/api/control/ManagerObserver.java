@@ -32,6 +32,7 @@ public record ManagerObserver(Quorum quorum, LeaderFailures failures, Supplier<B
                 RootViews.validityPeriodIfInvalid(state, Instant.now()),
                 unresponsiveSince.keySet().stream().filter(quorum::isStalled).collect(Collectors.toSet()),
                 quorum.histories(), failures.current(),
-                ids.size() == 1 && hasLostAddress.get() ? Optional.of(ids.getFirst()) : Optional.empty());
+                ids.size() == 1 && hasLostAddress.get() ? Optional.of(ids.getFirst()) : Optional.empty(),
+                failures.stateDifference());
     }
 }

@@ -47,6 +47,8 @@ import dev.mure.v1.ReportDivergenceRequest;
 import dev.mure.v1.ReportDivergenceResponse;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.ReportResponse;
+import dev.mure.v1.SampleStateRequest;
+import dev.mure.v1.StateSample;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +65,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     /** Distinguishes this process from a manager that runs on a copy of its data directory. */
     public static final String PROCESS_ID = UUID.randomUUID().toString();
 
+    /** Samples this manager's state for the leader's comparison. */
+    public interface StateSamples {
+        /** Blocks for a few seconds; see {@link SampleStateRequest}. */
+        StateSample take(long clockMillis);
+    }
+
     private final Decisions decisions;
     private final AppliedState state;
     private final ReadIndex readIndex;
@@ -73,6 +81,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final DivergenceReports divergenceReports;
     private final StateCopySender stateCopies;
     private final LeaderFailures failures;
+    private final StateSamples stateSamples;
 
     /**
      * Creates the service of one manager.
@@ -82,7 +91,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
             Supplier<KeyRing> keys, AgentQueries agents, LeaderReporter reporter, DivergenceReports divergenceReports,
-            LeaderFailures failures, StateCopySender stateCopies) {
+            LeaderFailures failures, StateCopySender stateCopies, StateSamples stateSamples) {
         this.decisions = decisions;
         this.state = state;
         this.readIndex = readIndex;
@@ -93,6 +102,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         this.divergenceReports = divergenceReports;
         this.stateCopies = stateCopies;
         this.failures = failures;
+        this.stateSamples = stateSamples;
     }
 
     @Override
@@ -184,6 +194,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                 .setProcess(PROCESS_ID)
                 .addAllStalledPeerIds(membership.stalledVoters())
                 .addAllContainedFailures(failures.own())
+                .setStateDifference(failures.stateDifference())
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .build());
     }
@@ -215,6 +226,11 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void copyState(CopyStateRequest request, StreamObserver<CopyStateResponse> out) {
         stateCopies.open(request, out);
+    }
+
+    @Override
+    public void sampleState(SampleStateRequest request, StreamObserver<StateSample> out) {
+        UnaryHandler.respond(out, () -> stateSamples.take(request.getClockMillis()));
     }
 
     private Cluster cluster() throws RejectedException {

@@ -29,6 +29,9 @@ final class ManagerCauses {
         LostHistory lost = LostHistory.of(state, managers.histories());
         if (!lost.isEmpty()) {
             causes.add(LostHistoryText.cause(lost));
+        } else {
+            // Lost history would explain a difference, and has its own steps.
+            StateDifferenceCauses.of(state, managers.stateDifference()).ifPresent(causes::add);
         }
         // A diverged manager has no leader only because it is diverged.
         if (lost.prevailingManager().isEmpty()) {

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.state.history.ManagerHistories;
 import dev.mure.v1.ContainedFailure;
+import dev.mure.v1.StateDifference;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -19,10 +20,12 @@ import java.util.Set;
  * @param stalled the node ids of the unreachable managers that do respond, but do not advance
  * @param containedFailures the planners and stacks that the leader skips
  * @param movedSoleManagerId the node id of the only manager, if it cannot connect to its own advertised address
+ * @param stateDifference the result of the leader's comparison of the managers' states; the default if they are equal
  */
 public record ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
         Map<String, Instant> unreachableSince, Optional<String> invalidRootDates, Set<String> stalled,
-        ManagerHistories histories, List<ContainedFailure> containedFailures, Optional<String> movedSoleManagerId) {
+        ManagerHistories histories, List<ContainedFailure> containedFailures, Optional<String> movedSoleManagerId,
+        StateDifference stateDifference) {
 
     /** All managers are reachable, and there is a leader. */
     public static final ManagerObservations HEALTHY =
@@ -39,7 +42,7 @@ public record ManagerObservations(Optional<String> quorumLost, Optional<Instant>
     public ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
             Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
         this(quorumLost, leaderlessSince, unreachableSince, invalidRootDates, Set.of(), ManagerHistories.NONE,
-                List.of(), Optional.empty());
+                List.of(), Optional.empty(), StateDifference.getDefaultInstance());
     }
 
 }

@@ -5,7 +5,8 @@ import java.util.Locale;
 /** The kinds of problem that can be explained. Each has an entry in docs/troubleshooting.md. */
 public enum ProblemKind {
     // Problems of the managers.
-    QUORUM_LOST, NO_LEADER, HISTORY_LOST, MANAGER_SILENT, MANAGER_STALLED, MANAGER_MOVED, ROOT_OUT_OF_TIME,
+    QUORUM_LOST, NO_LEADER, HISTORY_LOST, STATES_DIFFER, MANAGER_SILENT, MANAGER_STALLED, MANAGER_MOVED,
+    ROOT_OUT_OF_TIME,
     // Bugs that the leader contains.
     PLANNER_SKIPPED, STACK_SKIPPED,
     // Problems of a client certificate.

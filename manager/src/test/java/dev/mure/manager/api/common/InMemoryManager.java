@@ -74,6 +74,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReleaseManagerRequest;
 import dev.mure.v1.SetManagerRole;
+import dev.mure.v1.StateSample;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -370,7 +371,7 @@ public final class InMemoryManager implements AutoCloseable {
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
                 () -> KEYS, this::queryAgent, reporter, divergenceReports, failures, new StateCopySender(_ -> {
                     throw new IOException("this manager has no log");
-                }));
+                }), _ -> StateSample.getDefaultInstance());
         LeaderForwarding forwarding =
                 new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
         services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),

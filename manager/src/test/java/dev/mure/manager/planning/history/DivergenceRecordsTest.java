@@ -25,6 +25,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RunningTask;
+import dev.mure.v1.StateDifference;
 import dev.mure.v1.Task;
 import dev.mure.v1.Transaction;
 import java.time.Instant;
@@ -175,7 +176,8 @@ class DivergenceRecordsTest {
 
     private Explanation explainLoss(ManagerHistory own, ManagerHistory... peers) {
         ManagerObservations managers = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
-                Optional.empty(), Set.of(), new ManagerHistories(own, List.of(peers)), List.of(), Optional.empty());
+                Optional.empty(), Set.of(), new ManagerHistories(own, List.of(peers)), List.of(), Optional.empty(),
+                StateDifference.getDefaultInstance());
         return new Explanations(web.state(), web.now(), managers).all().getFirst();
     }
 

@@ -69,10 +69,22 @@ class RollingUpgradeIT {
         upgradeAndDowngrade(System.getProperty("mure.previous"));
     }
 
-    /** Returns all releases but the latest, unless the property {@code mure.releases} names some of them. */
+    @ParameterizedTest
+    @MethodSource("releases")
+    @Tag("long")
+    void statesAreEqualAfterAStaggeredUpgrade(String commit) throws IOException {
+        StaggeredUpgrade.from(PreviousVersion.distribution(commit));
+    }
+
     static List<String> olderReleases() throws IOException {
+        List<String> commits = releases();
+        commits.remove(PreviousVersion.commits().getLast());
+        return commits;
+    }
+
+    /** Returns all releases, unless the property {@code mure.releases} names some of them. */
+    static List<String> releases() throws IOException {
         List<String> commits = new ArrayList<>(PreviousVersion.commits());
-        commits.removeLast();
         String selected = System.getProperty("mure.releases");
         if (selected != null) {
             commits.removeIf(commit -> !selected.contains(commit));

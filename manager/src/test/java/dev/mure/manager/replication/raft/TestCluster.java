@@ -82,13 +82,20 @@ public final class TestCluster implements AutoCloseable {
 
     public TestCluster grow(int size) throws Exception {
         if (members.isEmpty()) {
-            RaftSettings first = freshSettings();
-            add(RaftBootstrap.initialise(first, CLUSTER_ID, "n0", environment(first)), first);
+            initialise("n0");
         }
         while (members.size() < size) {
             admit(startJoiner("n" + members.size()));
         }
         return this;
+    }
+
+    /** Starts the first member of a new cluster. */
+    public RaftMember initialise(String nodeId) throws Exception {
+        RaftSettings first = freshSettings();
+        RaftMember member = RaftBootstrap.initialise(first, CLUSTER_ID, nodeId, environment(first));
+        add(member, first);
+        return member;
     }
 
     /** Starts the first member of a cluster that is restored from the given state. */

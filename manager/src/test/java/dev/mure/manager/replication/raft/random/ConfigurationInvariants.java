@@ -1,0 +1,87 @@
+package dev.mure.manager.replication.raft.random;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/**
+ * Checks that no member falls back to an old configuration. Learns the configurations from the leaders' messages, not
+ * from the bookkeeping that it checks. Every term begins with a configuration entry, so each election tests the rule,
+ * even if the voters stay the same. Thread-safe.
+ */
+final class ConfigurationInvariants {
+
+    private final Violations violations;
+    /** The configuration entries that leaders have sent, and that are not known to be committed. */
+    private final NavigableMap<TermIndex, Membership> uncommitted = new TreeMap<>();
+    private final NavigableMap<Long, Membership> committedByIndex = new TreeMap<>();
+    /** The highest index at which a leader has sent each membership, also with a snapshot. */
+    private final Map<Membership, Long> lastIndexByMembership = new HashMap<>();
+
+    ConfigurationInvariants(Violations violations) {
+        this.violations = violations;
+    }
+
+    synchronized void onEntry(LogEntryProto entry) {
+        if (entry.hasConfigurationEntry()) {
+            uncommitted.put(TermIndex.valueOf(entry), Membership.of(entry));
+            onSnapshotEntry(entry);
+        }
+    }
+
+    /** Called with the configuration in a snapshot chunk, whose position need not be that of an entry in the log. */
+    synchronized void onSnapshotEntry(LogEntryProto entry) {
+        if (entry.hasConfigurationEntry()) {
+            lastIndexByMembership.merge(Membership.of(entry), entry.getIndex(), Math::max);
+        }
+    }
+
+    /** Called when the entries of that term are committed up to the index. */
+    synchronized void onCommitted(long term, long index) {
+        if (index < 0) {
+            return;
+        }
+        Map<TermIndex, Membership> committed =
+                uncommitted.subMap(TermIndex.valueOf(term, 0), true, TermIndex.valueOf(term, index), true);
+        committed.forEach((position, membership) -> committedByIndex.put(position.getIndex(), membership));
+        committed.clear();
+    }
+
+    /** True if the latest committed configuration lacks the member, or is the joint one that removes it. */
+    synchronized boolean isExcluded(String member) {
+        return !committedByIndex.isEmpty() && !committedByIndex.lastEntry().getValue().current().contains(member);
+    }
+
+    void check(Member member) {
+        if (findProblem(member).isPresent()) {
+            // Ratis replaces a configuration in two steps, under the monitor.
+            member.withMonitor(() -> findProblem(member)
+                    .ifPresent(problem -> violations.report(Rule.CONFIGURATION_IS_CURRENT, problem)));
+        }
+    }
+
+    private Optional<String> findProblem(Member member) {
+        // In this order, because both advance.
+        long appliedIndex = member.appliedIndex();
+        RaftConfiguration configuration = member.configuration();
+        return findProblem(appliedIndex, configuration.getLogEntryIndex(), Membership.of(configuration))
+                .map(problem -> member.id() + " " + problem);
+    }
+
+    private synchronized Optional<String> findProblem(long appliedIndex, long index, Membership membership) {
+        Map.Entry<Long, Membership> due = committedByIndex.floorEntry(appliedIndex);
+        if (due == null || index > appliedIndex) {
+            return Optional.empty();
+        }
+        if (index >= due.getKey() && lastIndexByMembership.getOrDefault(membership, -1L) >= due.getKey()) {
+            return Optional.empty();
+        }
+        return Optional.of("has applied index " + appliedIndex + ", but uses " + membership + " of index " + index
+                + " instead of " + due.getValue() + " of index " + due.getKey());
+    }
+}

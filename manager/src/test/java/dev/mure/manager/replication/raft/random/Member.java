@@ -1,0 +1,56 @@
+package dev.mure.manager.replication.raft.random;
+
+import dev.mure.manager.replication.raft.RaftMember;
+import java.util.Optional;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.SnapshotInfo;
+
+/** A running member, from one start to the next stop. Reads its log directly, so that no fault delays the checks. */
+record Member(RaftMember raft, RatisInternals internals, LogDisk disk) {
+
+    String id() {
+        return raft.peerId();
+    }
+
+    long appliedIndex() {
+        return raft.feed().logIndex();
+    }
+
+    RaftConfiguration configuration() {
+        return internals.division().getRaftConf();
+    }
+
+    /** Returns the last committed entry; empty if it is not in the log, or the member has closed. */
+    Optional<TermIndex> lastCommitted() {
+        RaftLog log = internals.log();
+        try {
+            return Optional.ofNullable(log.getTermIndex(log.getLastCommittedIndex()));
+        } catch (IllegalStateException | IllegalArgumentException closed) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the last entry of the log or the snapshot, as the member would name it in an election. */
+    TermIndex lastEntry() {
+        TermIndex last = internals.log().getLastEntryTermIndex();
+        if (last != null) {
+            return last;
+        }
+        SnapshotInfo snapshot = internals.division().getStateMachine().getLatestSnapshot();
+        return snapshot == null ? TermIndex.INITIAL_VALUE : snapshot.getTermIndex();
+    }
+
+    /** Returns the term and the indexes, which change whenever the member makes progress. */
+    String position() {
+        return id() + " term " + raft.currentTerm() + " flushed " + internals.log().getFlushIndex() + " committed "
+                + internals.log().getLastCommittedIndex() + " applied " + appliedIndex();
+    }
+
+    void withMonitor(Runnable action) {
+        synchronized (internals.division()) {
+            action.run();
+        }
+    }
+}

@@ -53,10 +53,6 @@ final class Cluster implements AutoCloseable {
         return List.copyOf(running.values());
     }
 
-    boolean isRunning(Member member) {
-        return member.equals(running.get(member.id()));
-    }
-
     /** Returns the member with the highest open term. */
     Optional<Member> leader() {
         return running.values().stream()
@@ -133,6 +129,16 @@ final class Cluster implements AutoCloseable {
         learnCommits();
         for (Member member : running.values()) {
             invariants.configurations().check(member);
+            // Ratis asks under the monitor, so a state between two of its steps does not count.
+            if (member.isLogDamaged()) {
+                member.withMonitor(() -> checkDamage(member));
+            }
+        }
+    }
+
+    private void checkDamage(Member member) {
+        if (member.isLogDamaged()) {
+            violations.report(Rule.NO_DAMAGED_LOG, member.position());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft.random;
 import dev.mure.manager.replication.raft.RaftMember;
 import java.util.Optional;
 import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.impl.LogAuditor;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -29,6 +30,15 @@ record Member(RaftMember raft, RatisInternals internals, LogDisk disk) {
             return Optional.ofNullable(log.getTermIndex(log.getLastCommittedIndex()));
         } catch (IllegalStateException | IllegalArgumentException closed) {
             return Optional.empty();
+        }
+    }
+
+    /** True if the member abstains from elections. It would exit only if that lasted for many seconds. */
+    boolean isLogDamaged() {
+        try {
+            return ((LogAuditor) internals.division().getStateMachine()).isLogDamaged();
+        } catch (IllegalStateException | IllegalArgumentException closed) {
+            return false;
         }
     }
 

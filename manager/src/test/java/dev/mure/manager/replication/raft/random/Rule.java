@@ -18,6 +18,8 @@ enum Rule {
     SAME_STATE(true),
     /** A leader starts with every write that was confirmed in an earlier term. */
     NO_LOST_WRITE(true),
+    /** No member finds its log damaged, even briefly: no fault here loses a synced entry. */
+    NO_DAMAGED_LOG(false),
     /** Every member can restart, and only a removed member exits. */
     NO_FATAL_ERROR(true),
     /** A healed cluster commits writes, completes its membership change, and converges. */

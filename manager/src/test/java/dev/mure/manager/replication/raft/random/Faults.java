@@ -42,6 +42,12 @@ final class Faults {
         return event -> matches.test(event) && seen.incrementAndGet() == n;
     }
 
+    /** Returns a predicate that is true for every n-th event that matches. */
+    static Predicate<Event> every(int n, Predicate<Event> matches) {
+        AtomicInteger seen = new AtomicInteger();
+        return event -> matches.test(event) && seen.incrementAndGet() % n == 0;
+    }
+
     /** Adds a fault that starts after the onset, and lasts until {@code end} completes. */
     void add(String name, Effect effect, Predicate<Event> matches, Duration onset, CompletableFuture<?> end) {
         Fault fault = new Fault(effect, matches, System.nanoTime() + onset.toNanos(), end);

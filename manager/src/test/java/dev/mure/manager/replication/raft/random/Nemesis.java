@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft.random;
 
+import static dev.mure.manager.replication.raft.random.Faults.every;
 import static dev.mure.manager.replication.raft.random.Faults.nth;
 import static dev.mure.manager.replication.raft.random.Scale.timeouts;
 
@@ -122,9 +123,16 @@ final class Nemesis {
                 faults.next(nth(2, NEW_LEADER), timeouts(20)));
     }
 
+    /** Often also breaks the member's streams, so that the leader resends entries that are not synced yet. */
     private void slowDisk(Member member) {
-        faults.add("disk of " + member.id(), Effect.DELAY, new Event.DiskSync(member.id())::equals,
-                dice.upTo(timeouts(3)), dice.chance(0.5) ? anyEnd() : faults.after(dice.upTo(timeouts(8))));
+        Duration onset = dice.upTo(timeouts(3));
+        CompletableFuture<?> end = dice.chance(0.3) ? anyEnd() : faults.after(onset.plus(dice.upTo(timeouts(8))));
+        faults.add("disk of " + member.id(), Effect.DELAY, new Event.DiskSync(member.id())::equals, onset, end);
+        if (dice.chance(0.7)) {
+            Predicate<Event> incoming = message(m -> m.to().equals(member.id()) && !m.isReply());
+            faults.add("some requests for " + member.id(), Effect.DROP, every(dice.between(2, 5), incoming), onset,
+                    end);
+        }
     }
 
     /** Requests pile up at the member's monitor, and then race. */

@@ -91,7 +91,7 @@ class RandomFaultsTest {
     }
 
     private void record(Round.Result result, Trace trace) throws IOException {
-        System.out.println("Seed " + result.seed() + ": " + result.elections() + " elections, " + elections + " in all");
+        System.out.printf("Seed %d: %d elections, %d in all%n", result.seed(), result.elections(), elections.get());
         if (result.converged() && result.violations().isEmpty()) {
             return;
         }

@@ -72,7 +72,7 @@ final class RatisInternals {
     }
 
     private static <T> T observe(Class<T> type, T target, Consumer<String> beforeCall) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (_, method, args) -> {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[]{type}, (_, method, args) -> {
             beforeCall.accept(method.getName());
             try {
                 method.setAccessible(true); // RaftLog inherits from a package-private interface.

@@ -1,30 +1,25 @@
 package dev.mure.manager.replication.raft.defects;
 
+import static dev.mure.manager.replication.raft.Reflection.beforeLogCalls;
+import static dev.mure.manager.replication.raft.Reflection.division;
+import static dev.mure.manager.replication.raft.Reflection.observeField;
+import static dev.mure.manager.replication.raft.Reflection.read;
+import static dev.mure.manager.replication.raft.Reflection.write;
+
 import dev.mure.manager.replication.raft.RaftMember;
-import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.StateMachine;
-import org.apache.ratis.util.MemoizedSupplier;
 
 /** Reaches into a member's Ratis by reflection, to start elections and to stall threads at exact points. */
 final class Internals {
 
-    private static final Consumer<String> NOTHING = method -> {};
-
     private Internals() {}
-
-    static RaftServer.Division division(RaftMember member) {
-        return (RaftServer.Division) get(get(member, "server"), "division");
-    }
 
     /** Does what the election timer does. */
     static void startPreVote(RaftMember member) {
@@ -39,39 +34,36 @@ final class Internals {
     /** Stalls a follower's next append between the checks and the log. */
     static Stall stallAppend(RaftMember member) {
         Stall stall = new Stall();
-        RaftLog stalling = proxy(RaftLog.class, division(member).getRaftLog(), stall.at("append"), NOTHING);
-        MemoizedSupplier<RaftLog> supplier = MemoizedSupplier.valueOf(() -> stalling);
-        RaftLog _ = supplier.get();
-        set(get(division(member), "state"), "log", supplier);
+        beforeLogCalls(member, stall.at("append"));
         return stall;
     }
 
     /** Stalls the current election before it calls the given method of the server. */
     static Stall stallElection(RaftMember member, String method) {
-        Object reference = get(get(division(member), "role"), "leaderElection");
+        Object reference = read(read(division(member), "role"), "leaderElection");
         Stall stall = new Stall();
-        intercept(Objects.requireNonNull(((AtomicReference<?>) reference).get()), "server", stall.at(method), NOTHING);
+        observeField(Objects.requireNonNull(((AtomicReference<?>) reference).get()), "server", stall.at(method), _ -> {});
         return stall;
     }
 
     /** Stalls the apply thread once it has read the next entry. */
     static Stall stallApply(RaftMember member) {
         Stall stall = new Stall();
-        intercept(updater(member), "raftLog", NOTHING, stall.at("get"));
+        observeField(updater(member), "raftLog", _ -> {}, stall.at("get"));
         return stall;
     }
 
     /** Stalls the apply thread before it loads a received snapshot. */
     static Stall stallBeforeLoad(RaftMember member) {
         Stall stall = new Stall();
-        intercept(updater(member), "stateMachine", stall.at("reinitialize"), NOTHING);
+        observeField(updater(member), "stateMachine", stall.at("reinitialize"), _ -> {});
         return stall;
     }
 
     /** Stalls the apply thread after it has loaded a received snapshot, but before Ratis records that. */
     static Stall stallAfterLoad(RaftMember member) {
         Stall stall = new Stall();
-        intercept(updater(member), "stateMachine", NOTHING, stall.at("reinitialize"));
+        observeField(updater(member), "stateMachine", _ -> {}, stall.at("reinitialize"));
         return stall;
     }
 
@@ -96,7 +88,7 @@ final class Internals {
             }
         };
         StateMachine real = division(member).getStateMachine();
-        set(get(division(member).getRaftLog(), "fileLogWorker"), "stateMachine",
+        write(read(division(member).getRaftLog(), "fileLogWorker"), "stateMachine",
                 Proxy.newProxyInstance(StateMachine.class.getClassLoader(), new Class<?>[]{StateMachine.class},
                         (_, method, args) -> method.getName().equals("data") ? slow : method.invoke(real, args)));
         return stall;
@@ -118,51 +110,6 @@ final class Internals {
     }
 
     private static Object updater(RaftMember member) {
-        return ((Supplier<?>) get(get(division(member), "state"), "stateMachineUpdater")).get();
-    }
-
-    private static void intercept(Object owner, String name, Consumer<String> before, Consumer<String> after) {
-        set(owner, name, proxy(field(owner, name).getType(), get(owner, name), before, after));
-    }
-
-    /** Returns a proxy that passes the name of each method to the two actions. */
-    private static <T> T proxy(Class<T> type, Object real, Consumer<String> before, Consumer<String> after) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[]{type}, (_, method, args) -> {
-            method.setAccessible(true);
-            before.accept(method.getName());
-            try {
-                return method.invoke(real, args);
-            } catch (InvocationTargetException e) {
-                throw e.getTargetException();
-            } finally {
-                after.accept(method.getName());
-            }
-        }));
-    }
-
-    private static Object get(Object owner, String name) {
-        try {
-            return Objects.requireNonNull(field(owner, name).get(owner));
-        } catch (IllegalAccessException e) {
-            throw new LinkageError(name + " is not accessible", e);
-        }
-    }
-
-    private static void set(Object owner, String name, Object value) {
-        try {
-            field(owner, name).set(owner, value);
-        } catch (IllegalAccessException e) {
-            throw new LinkageError(name + " is not accessible", e);
-        }
-    }
-
-    private static Field field(Object owner, String name) {
-        try {
-            Field field = owner.getClass().getDeclaredField(name);
-            field.setAccessible(true);
-            return field;
-        } catch (NoSuchFieldException e) {
-            throw new LinkageError("this version of Ratis is not supported", e);
-        }
+        return ((Supplier<?>) read(read(division(member), "state"), "stateMachineUpdater")).get();
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.Reflection;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.TestKeys;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
@@ -85,7 +86,7 @@ final class ScriptedGroup implements AutoCloseable {
     }
 
     RaftLog log() {
-        return Internals.division(member).getRaftLog();
+        return Reflection.division(member).getRaftLog();
     }
 
     Path dataDir() {
@@ -241,7 +242,7 @@ final class ScriptedGroup implements AutoCloseable {
     }
 
     private RaftServer server() {
-        return Internals.division(member).getRaftServer();
+        return Reflection.division(member).getRaftServer();
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.mure.manager.replication.raft.random;
 
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.Reflection;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -161,7 +162,7 @@ final class Cluster implements AutoCloseable {
         Member member = new Member(raft, internals, new LogDisk(id, faults, promises, trace));
         internals.decorateSegmentChannel(member.disk()::attach);
         recordStoredEntries(internals.log(), promises);
-        internals.beforeLogCalls(method -> {
+        Reflection.beforeLogCalls(raft, method -> {
             // A delay under the monitor lets nothing overtake the thread; Nemesis pauses whole members separately.
             if (!Thread.holdsLock(internals.division())) {
                 logMethods.add(method);

@@ -40,7 +40,6 @@ final class LogDamageDetector {
 
     private final Log raftLog;
     private volatile @Nullable Conflict conflict;
-    private boolean logged;
     private int pollsWithDamage;
 
     LogDamageDetector(Log raftLog) {
@@ -71,16 +70,18 @@ final class LogDamageDetector {
     /**
      * Logs new damage, and returns its description once the member should exit. Called once a second, by one thread.
      *
-     * @param historiesConflict true if this member may have the only copy of writes that the others have lost; it then
-     *     stays up for {@code mure explain}
+     * @param historiesConflict true if the leader may have lost writes that this member has. This log is then not at
+     *     fault: the two sides reject each other's messages, and {@code mure explain} asks an operator to decide
      */
     Optional<String> poll(BooleanSupplier historiesConflict) {
-        Optional<String> damage = findDamage();
-        if (damage.isPresent() && !logged) {
-            log.error("Raft log is damaged; neither voting nor campaigning: {}", damage.get());
+        if (conflict != null && historiesConflict.getAsBoolean()) {
+            conflict = null;
         }
-        logged = damage.isPresent();
-        pollsWithDamage = damage.isEmpty() || historiesConflict.getAsBoolean() ? 0 : pollsWithDamage + 1;
+        Optional<String> damage = findDamage();
+        pollsWithDamage = damage.isEmpty() ? 0 : pollsWithDamage + 1;
+        if (pollsWithDamage == 1) {
+            log.warn("Raft log may be damaged; neither voting nor campaigning: {}", damage.orElseThrow());
+        }
         return pollsWithDamage >= POLLS_UNTIL_FATAL ? damage : Optional.empty();
     }
 

@@ -75,12 +75,17 @@ final class RaftSupervisor implements AutoCloseable {
         LifeCycle.State state = server.divisionState();
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
             fatalSignal.raise(FatalReason.Kind.CLOSED, "Ratis has closed its server (" + state + ")");
+            return;
         }
         if (diskCheckRequested.getAndSet(false)) {
             checkDisk();
         }
         appliedIndex.onFlushed(server.flushIndex());
         checkLog();
+        if (!server.voters().isCurrent(server.peerId())) {
+            // A removal revokes this member's key, so it learns of the commit only from a rejected ping.
+            histories.announce();
+        }
         long applied = feed.logIndex();
         checksWithoutProgress =
                 applied != lastApplied || applied >= server.commitIndex() ? 0 : checksWithoutProgress + 1;

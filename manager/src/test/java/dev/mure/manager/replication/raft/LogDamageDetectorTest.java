@@ -55,17 +55,28 @@ class LogDamageDetectorTest {
     }
 
     @Test
-    void damageIsFatalOnlyIfItLastsWithoutAConflictOfHistories() {
+    void damageIsFatalOnceItHasLasted() {
         LogDamageDetector detector = new LogDamageDetector(new FixedLog(-1, 9, 8));
 
-        for (int i = 0; i < 2 * LogDamageDetector.POLLS_UNTIL_FATAL; i++) {
-            assertThat(detector.poll(() -> true)).isEmpty();
-        }
         for (int i = 1; i < LogDamageDetector.POLLS_UNTIL_FATAL; i++) {
             assertThat(detector.poll(() -> false)).isEmpty();
         }
 
         assertThat(detector.poll(() -> false)).contains("it ends at index 8, but was committed up to index 9");
+    }
+
+    /** No leader could end the conflict if the others need this member's vote once their disks are restored. */
+    @Test
+    void aLeaderThatHasLostHistoryDoesNotMakeThisLogDamaged() {
+        LogDamageDetector detector = new LogDamageDetector(new FixedLog(3, 6, 9));
+        detector.onLeaderNamed(TermIndex.valueOf(2, 5));
+        for (int i = 1; i < LogDamageDetector.POLLS_UNTIL_FATAL; i++) {
+            assertThat(detector.poll(() -> false)).isEmpty();
+        }
+
+        assertThat(detector.poll(() -> true)).isEmpty();
+
+        assertThat(detector.isDamaged()).isFalse();
     }
 
     /** A log whose entries all have term 1. */

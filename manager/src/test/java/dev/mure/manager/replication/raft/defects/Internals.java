@@ -42,7 +42,8 @@ final class Internals {
     static Stall stallElection(RaftMember member, String method) {
         Object reference = read(read(division(member), "role"), "leaderElection");
         Stall stall = new Stall();
-        observeField(Objects.requireNonNull(((AtomicReference<?>) reference).get()), "server", stall.at(method), _ -> {});
+        observeField(Objects.requireNonNull(((AtomicReference<?>) reference).get()), "server", stall.at(method),
+                _ -> {});
         return stall;
     }
 

@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.MemberRole;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.Reflection;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.defects.ScriptedVoters.Reply;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.util.LifeCycle;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -138,6 +140,22 @@ class MembershipChangeTest {
             Internals.startPreVote(group.member());
 
             assertRemoved(group.member());
+        }
+    }
+
+    /** It must not campaign, or the leader would close it before it has been admitted again. */
+    @Test
+    void aLeaverRestartsAsAJoinerThatVotes() throws Exception {
+        try (ScriptedGroup group = new ScriptedGroup(dir, FOUR)) {
+            group.append(1, FIRST, List.of(group.jointMembership(at(1, 1), FOUR, OTHERS)));
+            group.commit(1, at(1, 1));
+            group.awaitApplied(1);
+
+            group.restart();
+
+            assertThat(Reflection.division(group.member()).getInfo().getLifeCycleState())
+                    .isEqualTo(LifeCycle.State.STARTING);
+            assertThat(group.vote("b", 2, at(1, 1))).isTrue();
         }
     }
 

@@ -7,7 +7,9 @@ import static dev.mure.manager.replication.raft.defects.ScriptedGroup.writes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.replication.raft.TestCluster;
+import dev.mure.manager.replication.raft.disk.VoteFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -84,13 +86,30 @@ class DurabilityTest {
         }
     }
 
+    /** The candidate waits for the vote only one election timeout, also on slow disks. */
     @Test
-    void aVoteIsSyncedWithItsDirectory() throws Exception {
+    void aVoteIsDurableAfterOneSync() throws Exception {
+        try (ScriptedGroup group = new ScriptedGroup(dir, THREE)) {
+            try (Recording recording = recordSyncs()) {
+                assertThat(group.vote("b", 2, FIRST)).isTrue();
+
+                assertThat(syncedFiles(recording)).containsExactly(VoteFile.path(group.logDir()));
+            }
+            group.restart();
+            assertThat(group.vote("a", 2, FIRST)).as("a second vote in that term").isFalse();
+        }
+    }
+
+    /** Unpatched Ratis writes such a file. */
+    @Test
+    void aVoteFileOfAnotherSizeIsReplacedAndSyncedWithItsDirectory() throws Exception {
         try (ScriptedGroup group = new ScriptedGroup(dir, THREE); Recording recording = recordSyncs()) {
+            Files.writeString(VoteFile.path(group.logDir()), "#\nterm=1\nvotedFor=\n");
+
             assertThat(group.vote("b", 2, FIRST)).isTrue();
 
-            assertThat(syncedFiles(recording)).containsSubsequence(group.logDir().resolve("raft-meta.tmp"),
-                    group.logDir());
+            assertThat(syncedFiles(recording)).containsExactly(group.logDir().resolve("raft-meta.tmp"), group.logDir());
+            assertThat(VoteFile.readTerm(VoteFile.path(group.logDir()))).isEqualTo(2);
         }
     }
 
@@ -113,7 +132,7 @@ class DurabilityTest {
         return recording;
     }
 
-    /** Returns the files that this JVM has synced, in order. */
+    /** Returns the files of this test that were synced, in order. */
     private List<Path> syncedFiles(Recording recording) throws IOException {
         Path events = dir.resolve("syncs.jfr");
         recording.dump(events);
@@ -121,6 +140,7 @@ class DurabilityTest {
                 .filter(event -> event.getEventType().getName().equals("jdk.FileForce"))
                 .sorted(Comparator.comparing(RecordedEvent::getStartTime))
                 .map(event -> Path.of(String.valueOf(event.getString("path"))))
+                .filter(file -> file.startsWith(dir))
                 .toList();
     }
 }

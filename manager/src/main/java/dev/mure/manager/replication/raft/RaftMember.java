@@ -56,8 +56,6 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 public final class RaftMember implements AutoCloseable {
 
-    private static final String REMOVED_MESSAGE =
-            "the other managers removed this one: to rejoin it needs an empty data directory";
     private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     /** Bounds the time for which the leader's entries wait for the replay of the log. */
     private static final Duration REPLAY_TIMEOUT = Duration.ofMinutes(1);
@@ -124,8 +122,7 @@ public final class RaftMember implements AutoCloseable {
         watchdog = new LeaderWatchdog(server, settings.electionTimeoutMax());
         earlyElection = new EarlyElection(server);
         supervisor = new RaftSupervisor(server, settings, feed, appliedIndex, fatalSignal, damageDetector, histories);
-        connections = new PeerConnections(server, histories,
-                () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
+        connections = new PeerConnections(server, histories, supervisor::onRemoved);
         voterHealth = new VoterHealth(server, leadership, settings);
         voterChanges = new VoterChanges(server, leadership, voterHealth, settings);
     }
@@ -484,12 +481,7 @@ public final class RaftMember implements AutoCloseable {
         @Override
         public void onClosed() {
             leadership.onLeadershipLost("this manager stopped");
-            boolean removed = server.voters().logIndex() >= 0 && !isVoter(peerId());
-            fatalSignal.raise(removed ? FatalReason.Kind.REMOVED : FatalReason.Kind.CLOSED,
-                    removed
-                            ? REMOVED_MESSAGE
-                            : "Ratis has closed its server. If this happens again, check on another manager whether"
-                                    + " this one was removed");
+            supervisor.onServerClosed();
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.mure.manager.replication.raft.disk.DiskCheck;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.replication.raft.history.PeerHistories;
+import dev.mure.manager.replication.raft.voters.Voters;
 import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,6 +61,23 @@ final class RaftSupervisor implements AutoCloseable {
         diskCheckRequested.set(true);
     }
 
+    /** Reports that Ratis has closed its server, which it also does to a removed member. Thread-safe; never blocks. */
+    void onServerClosed() {
+        Voters voters = server.voters();
+        if (voters.logIndex() >= 0 && !voters.isCurrent(server.peerId())) {
+            onRemoved();
+        } else {
+            fatalSignal.raise(FatalReason.Kind.CLOSED, "Ratis has closed its server. If this happens again, check on"
+                    + " another manager whether this one was removed");
+        }
+    }
+
+    /** Reports that this member was removed. Thread-safe; never blocks. */
+    void onRemoved() {
+        fatalSignal.raise(FatalReason.Kind.REMOVED,
+                "the other managers removed this one: to rejoin it needs an empty data directory");
+    }
+
     private void watch() {
         try {
             while (true) {
@@ -74,7 +92,7 @@ final class RaftSupervisor implements AutoCloseable {
     private void check() {
         LifeCycle.State state = server.divisionState();
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
-            fatalSignal.raise(FatalReason.Kind.CLOSED, "Ratis has closed its server (" + state + ")");
+            onServerClosed();
             return;
         }
         if (diskCheckRequested.getAndSet(false)) {

@@ -130,6 +130,21 @@ class MembershipChangeTest {
         }
     }
 
+    /** Ratis tells the state machine only after the last entry is applied, so the supervisor notices first. */
+    @Test
+    void aLeaverThatClosesSlowlyStillExitsAsRemoved() throws Exception {
+        try (ScriptedGroup group = new ScriptedGroup(dir, FOUR); Stall apply = Internals.stallApply(group.member())) {
+            group.append(1, FIRST, List.of(group.jointMembership(at(1, 1), FOUR, OTHERS)));
+            group.commit(1, at(1, 1));
+            apply.awaitReached();
+            group.peers().replyWith(Reply.SHUT_DOWN);
+
+            Internals.startPreVote(group.member());
+
+            assertRemoved(group.member());
+        }
+    }
+
     @Test
     void aLeaverExitsWhenItHasCommittedItsRemoval() throws Exception {
         try (ScriptedGroup group = new ScriptedGroup(dir, FOUR)) {

@@ -3,6 +3,7 @@ package dev.mure.lab;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -12,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A copy of a node's data directory at one instant, like the snapshot of a virtual machine's disk. Can be restored and
@@ -56,6 +58,20 @@ public final class NodeSnapshot {
         killTasks(dataDir);
         TestDirectory.empty(dataDir);
         copy(files, dataDir);
+        sync(dataDir);
+    }
+
+    /** A restored disk is durable, so a later disk fault must not erase the copied files. */
+    private static void sync(Path directory) {
+        try (Stream<Path> tree = Files.walk(directory)) {
+            for (Path path : tree.filter(entry -> !Files.isSymbolicLink(entry)).toList()) {
+                try (FileChannel channel = FileChannel.open(path)) {
+                    channel.force(true);
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Kills the tasks that run from a data directory, as switching off their machine would. */

@@ -28,9 +28,9 @@ final class Cluster implements AutoCloseable {
 
     private final String idPrefix;
     private final Faults faults;
-    private final Invariants invariants;
+    private final RaftInvariants invariants;
     private final Violations violations;
-    private final Trace trace;
+    private final RoundTrace trace;
     private final FaultyNetwork network;
     private final TestCluster fixture;
     private final Map<String, Member> running = new ConcurrentSkipListMap<>();
@@ -38,8 +38,8 @@ final class Cluster implements AutoCloseable {
     private final Set<String> logMethods = new ConcurrentSkipListSet<>();
     private int createdCount;
 
-    Cluster(Path directory, String idPrefix, Dice dice, Faults faults, Invariants invariants, Violations violations,
-            Trace trace) {
+    Cluster(Path directory, String idPrefix, Dice dice, Faults faults, RaftInvariants invariants, Violations violations,
+            RoundTrace trace) {
         this.idPrefix = idPrefix;
         this.faults = faults;
         this.invariants = invariants;

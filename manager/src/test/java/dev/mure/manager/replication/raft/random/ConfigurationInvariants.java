@@ -18,10 +18,10 @@ final class ConfigurationInvariants {
 
     private final Violations violations;
     /** The configuration entries that leaders have sent, and that are not known to be committed. */
-    private final NavigableMap<TermIndex, Membership> uncommitted = new TreeMap<>();
-    private final NavigableMap<Long, Membership> committedByIndex = new TreeMap<>();
+    private final NavigableMap<TermIndex, VoterSet> uncommitted = new TreeMap<>();
+    private final NavigableMap<Long, VoterSet> committedByIndex = new TreeMap<>();
     /** The highest index at which a leader has sent each membership, also with a snapshot. */
-    private final Map<Membership, Long> lastIndexByMembership = new HashMap<>();
+    private final Map<VoterSet, Long> lastIndexByMembership = new HashMap<>();
 
     ConfigurationInvariants(Violations violations) {
         this.violations = violations;
@@ -29,7 +29,7 @@ final class ConfigurationInvariants {
 
     synchronized void onEntry(LogEntryProto entry) {
         if (entry.hasConfigurationEntry()) {
-            uncommitted.put(TermIndex.valueOf(entry), Membership.of(entry));
+            uncommitted.put(TermIndex.valueOf(entry), VoterSet.of(entry));
             onSnapshotEntry(entry);
         }
     }
@@ -37,7 +37,7 @@ final class ConfigurationInvariants {
     /** Called with the configuration in a snapshot chunk, whose position need not be that of an entry in the log. */
     synchronized void onSnapshotEntry(LogEntryProto entry) {
         if (entry.hasConfigurationEntry()) {
-            lastIndexByMembership.merge(Membership.of(entry), entry.getIndex(), Math::max);
+            lastIndexByMembership.merge(VoterSet.of(entry), entry.getIndex(), Math::max);
         }
     }
 
@@ -46,7 +46,7 @@ final class ConfigurationInvariants {
         if (index < 0) {
             return;
         }
-        Map<TermIndex, Membership> committed =
+        Map<TermIndex, VoterSet> committed =
                 uncommitted.subMap(TermIndex.valueOf(term, 0), true, TermIndex.valueOf(term, index), true);
         committed.forEach((position, membership) -> committedByIndex.put(position.getIndex(), membership));
         committed.clear();
@@ -69,12 +69,12 @@ final class ConfigurationInvariants {
         // In this order, because both advance.
         long appliedIndex = member.appliedIndex();
         RaftConfiguration configuration = member.configuration();
-        return findProblem(appliedIndex, configuration.getLogEntryIndex(), Membership.of(configuration))
+        return findProblem(appliedIndex, configuration.getLogEntryIndex(), VoterSet.of(configuration))
                 .map(problem -> member.id() + " " + problem);
     }
 
-    private synchronized Optional<String> findProblem(long appliedIndex, long index, Membership membership) {
-        Map.Entry<Long, Membership> due = committedByIndex.floorEntry(appliedIndex);
+    private synchronized Optional<String> findProblem(long appliedIndex, long index, VoterSet membership) {
+        Map.Entry<Long, VoterSet> due = committedByIndex.floorEntry(appliedIndex);
         if (due == null || index > appliedIndex) {
             return Optional.empty();
         }

@@ -28,11 +28,11 @@ final class Faults {
 
     private record Trigger(Predicate<Event> matches, CompletableFuture<Boolean> fired) {}
 
-    private final Trace trace;
+    private final RoundTrace trace;
     private final List<Fault> faults = new CopyOnWriteArrayList<>();
     private final Set<Trigger> triggers = ConcurrentHashMap.newKeySet();
 
-    Faults(Trace trace) {
+    Faults(RoundTrace trace) {
         this.trace = trace;
     }
 

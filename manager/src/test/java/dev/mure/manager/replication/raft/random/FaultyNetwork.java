@@ -24,11 +24,11 @@ final class FaultyNetwork implements ServerInterceptor {
     private static final Status BROKEN = Status.UNAVAILABLE.withDescription("dropped by the test");
 
     private final Faults faults;
-    private final Invariants invariants;
-    private final Trace trace;
+    private final RaftInvariants invariants;
+    private final RoundTrace trace;
     private final Set<String> disconnected = ConcurrentHashMap.newKeySet();
 
-    FaultyNetwork(Faults faults, Invariants invariants, Trace trace) {
+    FaultyNetwork(Faults faults, RaftInvariants invariants, RoundTrace trace) {
         this.faults = faults;
         this.invariants = invariants;
         this.trace = trace;

@@ -25,7 +25,7 @@ final class LogCapture extends UnsynchronizedAppenderBase<ILoggingEvent> impleme
 
     private final Map<Logger, @Nullable Level> originalLevels = new HashMap<>();
     /** By the prefix of the members' ids. */
-    private final Map<String, Trace> traces = new ConcurrentHashMap<>();
+    private final Map<String, RoundTrace> traces = new ConcurrentHashMap<>();
 
     static LogCapture install(Level level) {
         LogCapture capture = new LogCapture();
@@ -40,7 +40,7 @@ final class LogCapture extends UnsynchronizedAppenderBase<ILoggingEvent> impleme
         return capture;
     }
 
-    void add(String idPrefix, Trace trace) {
+    void add(String idPrefix, RoundTrace trace) {
         traces.put(idPrefix, trace);
     }
 
@@ -52,13 +52,13 @@ final class LogCapture extends UnsynchronizedAppenderBase<ILoggingEvent> impleme
     @Override
     protected void append(ILoggingEvent event) {
         String line = format(event);
-        for (Map.Entry<String, Trace> trace : traces.entrySet()) {
+        for (Map.Entry<String, RoundTrace> trace : traces.entrySet()) {
             if (line.contains(trace.getKey())) {
                 trace.getValue().add(line);
                 return;
             }
         }
-        for (Trace trace : traces.values()) {
+        for (RoundTrace trace : traces.values()) {
             trace.add("(any round) " + line);
         }
     }

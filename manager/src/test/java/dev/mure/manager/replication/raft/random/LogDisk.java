@@ -21,10 +21,10 @@ final class LogDisk {
     private final String member;
     private final Faults faults;
     private final Promises promises;
-    private final Trace trace;
+    private final RoundTrace trace;
     private volatile boolean hasPower = true;
 
-    LogDisk(String member, Faults faults, Promises promises, Trace trace) {
+    LogDisk(String member, Faults faults, Promises promises, RoundTrace trace) {
         this.member = member;
         this.faults = faults;
         this.promises = promises;

@@ -90,7 +90,7 @@ record Message(Kind kind, boolean isReply, String from, String to, Object body) 
 
     private static String describe(LogEntryProto entry) {
         String position = entry.getTerm() + ":" + entry.getIndex();
-        return entry.hasConfigurationEntry() ? position + " " + Membership.of(entry) : position;
+        return entry.hasConfigurationEntry() ? position + " " + VoterSet.of(entry) : position;
     }
 
     private static String describe(TermIndexProto position) {

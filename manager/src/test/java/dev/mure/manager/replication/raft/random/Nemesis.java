@@ -29,10 +29,10 @@ final class Nemesis {
     private final Cluster cluster;
     private final Faults faults;
     private final Dice dice;
-    private final Trace trace;
+    private final RoundTrace trace;
     private final Executor background;
 
-    Nemesis(Cluster cluster, Faults faults, Dice dice, Trace trace, Executor background) {
+    Nemesis(Cluster cluster, Faults faults, Dice dice, RoundTrace trace, Executor background) {
         this.cluster = cluster;
         this.faults = faults;
         this.dice = dice;

@@ -38,11 +38,11 @@ final class Operator {
     private final Faults faults;
     private final Dice dice;
     private final Violations violations;
-    private final Trace trace;
+    private final RoundTrace trace;
     private volatile Mode mode = Mode.PAUSED;
     private int voters;
 
-    Operator(Cluster cluster, Faults faults, Dice dice, Violations violations, Trace trace) {
+    Operator(Cluster cluster, Faults faults, Dice dice, Violations violations, RoundTrace trace) {
         this.cluster = cluster;
         this.faults = faults;
         this.dice = dice;

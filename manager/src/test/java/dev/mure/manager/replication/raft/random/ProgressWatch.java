@@ -18,9 +18,9 @@ final class ProgressWatch {
 
     private final Cluster cluster;
     private final Violations violations;
-    private final Trace trace;
+    private final RoundTrace trace;
 
-    ProgressWatch(Cluster cluster, Violations violations, Trace trace) {
+    ProgressWatch(Cluster cluster, Violations violations, RoundTrace trace) {
         this.cluster = cluster;
         this.violations = violations;
         this.trace = trace;

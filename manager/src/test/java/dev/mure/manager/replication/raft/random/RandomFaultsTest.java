@@ -90,7 +90,7 @@ class RandomFaultsTest {
         }
     }
 
-    private void record(Round.Result result, Trace trace) throws IOException {
+    private void record(Round.Result result, RoundTrace trace) throws IOException {
         System.out.printf("Seed %d: %d elections, %d in all%n", result.seed(), result.elections(), elections.get());
         if (result.converged() && result.violations().isEmpty()) {
             return;

@@ -27,10 +27,10 @@ final class Round {
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(1);
 
     private final long seed;
-    private final Trace trace = new Trace();
+    private final RoundTrace trace = new RoundTrace();
     private final Faults faults = new Faults(trace);
     private final Violations violations;
-    private final Invariants invariants;
+    private final RaftInvariants invariants;
     private final Cluster cluster;
     private final Nemesis nemesis;
     private final Operator operator;
@@ -43,7 +43,7 @@ final class Round {
         this.seed = seed;
         Dice dice = new Dice(seed);
         violations = new Violations(trace, elections::get);
-        invariants = new Invariants(violations, elections::incrementAndGet);
+        invariants = new RaftInvariants(violations, elections::incrementAndGet);
         cluster = new Cluster(directory, idPrefix(), dice.split(), faults, invariants, violations, trace);
         nemesis = new Nemesis(cluster, faults, dice.split(), trace, task -> start("nemesis", task::run));
         operator = new Operator(cluster, faults, dice.split(), violations, trace);
@@ -55,7 +55,7 @@ final class Round {
         return "r" + seed % 1000 + "n";
     }
 
-    Trace trace() {
+    RoundTrace trace() {
         return trace;
     }
 

@@ -16,12 +16,12 @@ final class Violations {
         }
     }
 
-    private final Trace trace;
+    private final RoundTrace trace;
     private final IntSupplier elections;
     private final Map<Rule, Violation> firstByRule = new EnumMap<>(Rule.class);
     private boolean roundEnded;
 
-    Violations(Trace trace, IntSupplier elections) {
+    Violations(RoundTrace trace, IntSupplier elections) {
         this.trace = trace;
         this.elections = elections;
     }

@@ -12,14 +12,14 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /** Holds the invariants of one cluster, and translates messages into the facts that they check. Thread-safe. */
-final class Invariants {
+final class RaftInvariants {
 
     private final Violations violations;
     private final StateInvariants state;
     private final ConfigurationInvariants configurations;
     private final Map<String, Promises> promises = new ConcurrentHashMap<>();
 
-    Invariants(Violations violations, Runnable onElection) {
+    RaftInvariants(Violations violations, Runnable onElection) {
         this.violations = violations;
         state = new StateInvariants(violations, onElection);
         configurations = new ConfigurationInvariants(violations);

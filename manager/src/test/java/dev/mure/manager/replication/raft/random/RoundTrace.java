@@ -14,7 +14,7 @@ import java.util.Map;
  * Records the messages, faults and log lines of a round. A seed fixes the random draws but not the order of threads, so
  * the trace is the only evidence of a failure. Thread-safe.
  */
-final class Trace {
+final class RoundTrace {
 
     private static final int MAX_LINES = 200_000;
 

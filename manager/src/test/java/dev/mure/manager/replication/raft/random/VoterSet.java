@@ -14,16 +14,16 @@ import org.apache.ratis.util.ProtoUtils;
  *
  * @param previous the old voters during joint consensus; otherwise empty
  */
-record Membership(Set<String> current, Set<String> previous) {
+record VoterSet(Set<String> current, Set<String> previous) {
 
-    static Membership of(LogEntryProto entry) {
+    static VoterSet of(LogEntryProto entry) {
         RaftConfigurationProto configuration = entry.getConfigurationEntry();
-        return new Membership(ids(ProtoUtils.toRaftPeers(configuration.getPeersList())),
+        return new VoterSet(ids(ProtoUtils.toRaftPeers(configuration.getPeersList())),
                 ids(ProtoUtils.toRaftPeers(configuration.getOldPeersList())));
     }
 
-    static Membership of(RaftConfiguration configuration) {
-        return new Membership(ids(configuration.getCurrentPeers()), ids(configuration.getPreviousPeers()));
+    static VoterSet of(RaftConfiguration configuration) {
+        return new VoterSet(ids(configuration.getCurrentPeers()), ids(configuration.getPreviousPeers()));
     }
 
     private static Set<String> ids(Collection<RaftPeer> peers) {

@@ -1,6 +1,6 @@
 """The web application and the job of QueueWorkerIT. The test observes and controls both through Redis.
 
-BackendReleasesIT runs `counter`.
+BackendReleasesIT runs `counter` and `slow_counter`.
 """
 import os
 import select
@@ -52,6 +52,12 @@ def web():
         await_gate("crash")
         raise RuntimeError("this release is broken")
     return respond
+
+
+def slow_counter():
+    """Takes longer to load than a verdict would. With --preload, gunicorn listens only afterwards."""
+    time.sleep(40)
+    return counter
 
 
 def counter(request, start_response):

@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.task.probe.ListenerProber;
 import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.Assignment;
@@ -21,7 +22,9 @@ final class TaskProbes {
 
     private final TaskProber prober;
     private final PortProber portProber;
+    private final ListenerProber listenerProber;
     private PortProber.Result ports = PortProber.Result.NONE;
+    private ListenerProber.Result listener = ListenerProber.Result.NONE;
     private String warning = "";
     /** Empty until the task's first assignment, which has what an earlier agent reported. */
     private Optional<ProvisionalHealth> provisional = Optional.empty();
@@ -32,6 +35,7 @@ final class TaskProbes {
     TaskProbes(NodeScope scope, ContainerRuntime runtime, SupervisionSettings settings, Runnable onChange) {
         prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), onChange);
         portProber = new PortProber(runtime, onChange);
+        listenerProber = new ListenerProber(runtime, onChange);
     }
 
     /** Starts or stops the probes and takes their results. Returns true if a result for the status has changed. */
@@ -41,18 +45,25 @@ final class TaskProbes {
             prober.start(running.get(), assignment.getSpec().getContainer().getHealth(),
                     observed == TaskState.TASK_STATE_RUNNING);
             portProber.watch(running.get(), assignment.getDomainPortsList(), assignment.getContainer());
+            if (assignment.getAddressesCount() > 0 && assignment.getDomainPortsCount() == 0
+                    && health(container, assignment) instanceof ContainerHealth.None) {
+                listenerProber.start(running.get(), assignment.getContainer());
+            }
         } else if (!container.mayBeRunning()) {
             stop();
         }
         PortProber.Result previousPorts = ports;
+        ListenerProber.Result previousListener = listener;
         String previousWarning = warning;
         if (container.isRunning()) {
             ports = portProber.result();
+            listener = listenerProber.result();
             // Until its first probe passes, a restarted agent keeps what the previous one reported.
             warning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
         }
         boolean provisionalChanged = assignment.hasDesired() && updateProvisional(container, assignment, observed);
-        return provisionalChanged || !ports.equals(previousPorts) || !warning.equals(previousWarning);
+        return provisionalChanged || !ports.equals(previousPorts) || !listener.equals(previousListener)
+                || !warning.equals(previousWarning);
     }
 
     /** Returns true if the result has changed. A pass that was reported as final stays final. */
@@ -80,10 +91,15 @@ final class TaskProbes {
     void stop() {
         prober.stop();
         portProber.stop();
+        listenerProber.stop();
     }
 
     PortProber.Result ports() {
         return ports;
+    }
+
+    ListenerProber.Result listener() {
+        return listener;
     }
 
     String warning() {

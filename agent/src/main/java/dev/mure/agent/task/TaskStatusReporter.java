@@ -144,7 +144,9 @@ final class TaskStatusReporter {
     private static ContainerStatus describe(ExistingContainer existing, ContainerState state, TaskProbes probes) {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
         existing.imageDigest().ifPresent(status::setImageDigest);
-        status.addAllImageVolumes(existing.imageVolumes()).setProvisionalHealth(probes.provisional());
+        status.addAllImageVolumes(existing.imageVolumes()).setProvisionalHealth(probes.provisional())
+                .setNotListening(probes.listener().notListening())
+                .setListenDelayMillis(probes.listener().listenDelayMillis());
         if (existing.health() instanceof ContainerHealth.Healthy(Duration checkWait)) {
             status.setHealthCheckWaitMillis(checkWait.toMillis());
         }

@@ -77,6 +77,7 @@ class BackendReleasesIT {
             awaiting("a baseline").until(() -> load.sent() >= 30);
             rollBackBadReleaseAcrossLeaders();
             keepGoodReleaseWhileDatabaseRestarts(load);
+            keepGoodReleaseThatListensLate(load);
         }
     }
 
@@ -111,6 +112,19 @@ class BackendReleasesIT {
         awaiting("a verdict").atMost(TIMEOUT).until(() -> !rollout().hasWatch());
         assertThat(rollout().getVerdict().getOutcome()).as(rollout().toString())
                 .isEqualTo(TrafficVerdict.Outcome.PASSED);
+    }
+
+    private void keepGoodReleaseThatListensLate(PacedLoad load) throws IOException {
+        Files.writeString(file(), STACK.replace("\"app:counter\"", "--preload, \"app:slow_counter()\"")
+                .replace("{interval: 1s, start_period: 10m}", "{disable: true}")
+                .replace("{health-http: /healthz}", "{}"));
+        long failed = load.failed();
+
+        deploy("3").await(TIMEOUT).succeeded();
+
+        assertThat(load.failed() - failed).isGreaterThan(OUTAGE.toSeconds() * REQUESTS_PER_SECOND / 2);
+        assertThat(serves()).as("the deployment has waited for the release").isTrue();
+        assertThat(rollout().getWatch().getBadIntervals()).as(rollout().toString()).isZero();
     }
 
     private RunningCli deploy(String release) {

@@ -1,8 +1,10 @@
 package dev.mure.manager.planning.judging;
 
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.RequestCounts;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -35,7 +37,7 @@ record BackendInterval(ClusterState state, Service service, Rollout rollout, lon
 
     /** True if errors say nothing about either revision. */
     boolean isAmbiguous() {
-        if (wasDown(service)) {
+        if (wasDown(service) || wasStarting()) {
             return true;
         }
         if (precedesNewTasks()) {
@@ -45,6 +47,34 @@ record BackendInterval(ClusterState state, Service service, Rollout rollout, lon
         // A fix does not answer for the tasks that it has yet to replace.
         return tasks(false).anyMatch(task -> hasRun(task) && (BaselineRule.failedBefore(rollout.getWatch())
                 || Fronts.goodRevision(state, service, task.getRevision()).isEmpty()));
+    }
+
+    /** True if a new task did not listen yet, of this service or of another that the deployment updates. */
+    boolean wasStarting() {
+        return wasStarting(service) || Fronts.others(state, rollout).stream()
+                .anyMatch(other -> wasStarting(other) && Deployments.alsoUpdates(state, service, other));
+    }
+
+    private boolean wasStarting(Service backend) {
+        long deadline = RolloutStates.startDeadlineMillis(backend.getUpdate());
+        for (Task task : state.tasksOfService(backend.getId())) {
+            ContainerStatus container = task.getStatus().getContainer();
+            long delay = container.getNotListening() ? deadline : Math.min(deadline, container.getListenDelayMillis());
+            if (task.getRevision() == backend.getRevision() && delay > 0 && hasRun(task)
+                    && task.getStatus().getRunningClockMillis() + delay > sinceMillis) {
+                return !backend.hasJob() && !isWorker(backend);
+            }
+        }
+        return false;
+    }
+
+    /** True if the service is not expected to listen, because its good releases never did. */
+    private boolean isWorker(Service backend) {
+        List<Task> tasks = state.tasksOfService(backend.getId());
+        return tasks.stream().noneMatch(task -> task.getStatus().getContainer().getListenDelayMillis() > 0)
+                && tasks.stream().anyMatch(task -> task.getStatus().getContainer().getNotListening()
+                        && task.getRevision() != backend.getRevision()
+                        && Fronts.goodRevision(state, backend, task.getRevision()).isPresent());
     }
 
     boolean precedesNewTasks() {

@@ -172,6 +172,11 @@ final class BaselineJudge {
                 watch = BaselineRule.after(watch, counted.get(),
                         backend.filter(BackendInterval::precedesNewTasks).isPresent() ? 0 : waiting, nowMillis);
             }
+            Rollout rollout = current.get();
+            if (interval.isPresent() && backend.filter(BackendInterval::wasStarting).isPresent()) {
+                watch = BaselineRule.whileStarting(watch, interval.get().ofNew());
+                rollout = TrafficWatches.withHoldRestarted(rollout, nowMillis);
+            }
             if (outage.isPresent()) {
                 watch = watch.toBuilder().setDownDependency(outage.get().dependency())
                         .setDependencyDownMillis(watch.getDependencyDownMillis() + outage.get().millis()).build();
@@ -179,7 +184,7 @@ final class BaselineJudge {
             Revision revision = pending.currentRevision(service.get()).orElseThrow();
             Revision recorded = ServingRecords.updated(pending, service.get(), revision, recent, nowMillis);
             watch = watch.toBuilder().setFailsNearlyAll(failsNearlyAll(pending, service.get(), recorded)).build();
-            Rollout judged = TrafficWatches.judged(current.get(), watch, nowMillis);
+            Rollout judged = TrafficWatches.judged(rollout, watch, nowMillis);
             if (backend.isPresent() && Verdicts.isFailing(judged.getVerdict())) {
                 judged = Fronts.withOtherSuspects(pending, service.get(), judged);
             }

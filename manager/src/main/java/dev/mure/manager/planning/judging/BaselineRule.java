@@ -57,6 +57,11 @@ final class BaselineRule {
         return next.build();
     }
 
+    /** Notes an interval in which a new task did not listen yet. Its errors do not count, but are no success either. */
+    static TrafficWatch whileStarting(TrafficWatch watch, RequestCounts counts) {
+        return counts.getRequests() == 0 ? watch : watch.toBuilder().setUnanswered(share(counts) > bar(watch)).build();
+    }
+
     /** True if the new revision has given too many errors so far, or no response yet. */
     static boolean suspects(TrafficWatch watch) {
         return watch.getUnanswered() || watch.getFailsNearlyAll() || isAboveBar(watch);

@@ -55,6 +55,13 @@ public final class TrafficWatches {
         return holds ? OptionalLong.of(rollout.getWatchUntilClockMillis() + MAX_HOLD_MILLIS) : OptionalLong.empty();
     }
 
+    /** Lets errors delay the completion for the whole time again, because they could not count so far. */
+    static Rollout withHoldRestarted(Rollout rollout, long nowMillis) {
+        return isCompleted(rollout) || nowMillis <= rollout.getWatchUntilClockMillis()
+                ? rollout
+                : rollout.toBuilder().setWatchUntilClockMillis(nowMillis).build();
+    }
+
     /** True if the new revision must not become stable yet, because it has failed most requests so far. */
     public static boolean withholdsStability(Service service, Rollout rollout) {
         return isOpen(service, rollout)

@@ -30,8 +30,6 @@ import java.util.OptionalLong;
  */
 public final class DisruptionBudget {
 
-    private static final long DEFAULT_START_DEADLINE_MILLIS = 5 * 60_000;
-
     /** The number of consecutive restarts that counts as a crash loop. */
     private static final int CRASH_LOOP_RESTARTS = 3;
 
@@ -84,12 +82,6 @@ public final class DisruptionBudget {
                 : slots.stream().filter(this::countsAsUnavailable).mapToLong(this::recoveryDeadlineMillis).min();
     }
 
-    /** Returns the time that a new task has for preparation, and again for starting. */
-    public static long startDeadlineMillis(UpdateConfig policy) {
-        long millis = StateTime.millis(policy.getStartDeadline());
-        return millis > 0 ? millis : DEFAULT_START_DEADLINE_MILLIS;
-    }
-
     /** Returns how many slots a policy lets be updated concurrently: 1 if unset, and all for a count of 0. */
     public static int lanes(Share parallelism, int slots) {
         return switch (parallelism.getKindCase()) {
@@ -136,7 +128,8 @@ public final class DisruptionBudget {
 
     /** The deadline counts from the slot's last status update, or from the end of its wait for an old task. */
     private long recoveryDeadlineMillis(Slot slot) {
-        return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
+        return RolloutStates.startDeadlineMillis(policy)
+                + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
     }
 
     private long lastActiveMillis(Task task) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import com.google.protobuf.Duration;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.spec.ShutdownDelay;
@@ -52,7 +53,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
     }
 
     long startDeadlineMillis() {
-        return DisruptionBudget.startDeadlineMillis(config);
+        return RolloutStates.startDeadlineMillis(config);
     }
 
     /**

@@ -8,13 +8,22 @@ import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
+import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
 
 /** Predicates on the state of a rollout. */
 public final class RolloutStates {
 
+    private static final long DEFAULT_START_DEADLINE_MILLIS = 5 * 60_000;
+
     private RolloutStates() {}
+
+    /** Returns the time that a new task has for preparation, and again for starting. */
+    public static long startDeadlineMillis(UpdateConfig policy) {
+        long millis = StateTime.millis(policy.getStartDeadline());
+        return millis > 0 ? millis : DEFAULT_START_DEADLINE_MILLIS;
+    }
 
     /** True if the update or rollback is advancing on its own, neither paused nor completed. */
     public static boolean isInProgress(Rollout rollout) {

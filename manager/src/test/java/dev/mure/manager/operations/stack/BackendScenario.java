@@ -6,6 +6,7 @@ import dev.mure.manager.planning.judging.Ruling;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NamedObject;
@@ -25,12 +26,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
  * Sends random requests to every domain of a {@link StackScenario}, and runs the leader's judges on them. A request
- * passes through a task of each dependency, and fails if there is none or if its image is {@code faulty}.
+ * passes through a task of each dependency, and fails if there is none, if it does not listen yet, or if its image is
+ * {@code faulty}. It does not pass through a {@code worker}.
  */
 final class BackendScenario {
 
@@ -47,6 +50,8 @@ final class BackendScenario {
     private Judges judges = new Judges();
     private double requestsPerSecond = 5;
     private double errorRate;
+    private final Map<String, IntSupplier> warmUps = new HashMap<>();
+    private final Map<String, Long> listenDelayByTask = new HashMap<>();
 
     BackendScenario(long seed) {
         random = new SplittableRandom(seed);
@@ -75,6 +80,12 @@ final class BackendScenario {
     /** Sets the share of requests that fail whatever the releases are. */
     BackendScenario errorRate(double share) {
         errorRate = share;
+        return this;
+    }
+
+    /** Sets the seconds after which each task of the service that starts from now on listens. */
+    BackendScenario warmUp(String service, IntSupplier seconds) {
+        warmUps.put("shop_" + service, seconds);
         return this;
     }
 
@@ -109,9 +120,23 @@ final class BackendScenario {
             judge();
             shop.cluster.advance(STEP_MILLIS).settle();
             shop.reconcile();
+            shop.state().tasks().stream().filter(TaskStates::isRunning).toList().forEach(this::probeListener);
             shop.state().services().stream().filter(FailingRevisions::servesRequests).forEach(this::sendRequests);
         }
         return this;
+    }
+
+    private void probeListener(Task task) {
+        String service = shop.state().service(task.getServiceId()).orElseThrow().getName();
+        long delay = listenDelayByTask.computeIfAbsent(task.getId(),
+                _ -> 1_000L * warmUps.getOrDefault(service, () -> 0).getAsInt());
+        boolean listens = shop.cluster.now() >= task.getStatus().getRunningClockMillis() + delay;
+        ContainerStatus container = task.getStatus().getContainer();
+        ContainerStatus probed =
+                container.toBuilder().setNotListening(!listens).setListenDelayMillis(listens ? delay : 0).build();
+        if (!probed.equals(container)) {
+            shop.report(task, task.getStatus().toBuilder().setContainer(probed));
+        }
     }
 
     private void sendRequests(Service front) {
@@ -127,7 +152,8 @@ final class BackendScenario {
         Stack stack = shop.state().objectNamed(NamedObject.KindCase.STACK, "shop").orElseThrow().getStack();
         for (String name : StackStates.dependencies(stack).getOrDefault(service.getName(), List.of())) {
             Service next = shop.state().serviceByName(name).orElseThrow();
-            if (!next.hasJob() && pick(next).filter(picked -> works(next, picked)).isEmpty()) {
+            if (!next.hasJob() && !name.endsWith("worker")
+                    && pick(next).filter(picked -> works(next, picked)).isEmpty()) {
                 return false;
             }
         }
@@ -137,9 +163,12 @@ final class BackendScenario {
     private Optional<Revision> pick(Service service) {
         List<Task> tasks = shop.state().tasksOfService(service.getId()).stream()
                 .filter(task -> TaskStates.isRunning(task) && TaskStates.isDesired(task)).toList();
-        return tasks.isEmpty()
-                ? Optional.empty()
-                : shop.state().revision(service.getId(), tasks.get(random.nextInt(tasks.size())).getRevision());
+        if (tasks.isEmpty()) {
+            return Optional.empty();
+        }
+        Task task = tasks.get(random.nextInt(tasks.size()));
+        return shop.state().revision(service.getId(), task.getRevision())
+                .filter(_ -> !task.getStatus().getContainer().getNotListening());
     }
 
     private void judge() {

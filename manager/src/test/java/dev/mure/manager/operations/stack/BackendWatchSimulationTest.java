@@ -7,6 +7,7 @@ import static dev.mure.v1.TaskState.TASK_STATE_RUNNING;
 import static dev.mure.v1.TaskState.TASK_STATE_STARTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -23,12 +24,12 @@ import org.junit.jupiter.api.Test;
 @Tag("services")
 class BackendWatchSimulationTest {
 
-    private static final int RUNS = 200;
+    private static final int RUNS = 300;
     private static final double[] RATES = {0.2, 1, 5, 10};
     private static final double[] ERROR_RATES = {0.001, 0.02, 0.15};
 
     enum Disturbance {
-        NONE, WARM_UP, DATABASE_RESTART, LEADER_CHANGE, EARLIER_BAD_RELEASE
+        NONE, SLOW_LISTENERS, WARM_UP, DATABASE_RESTART, LEADER_CHANGE, EARLIER_BAD_RELEASE
     }
 
     @Test
@@ -48,8 +49,8 @@ class BackendWatchSimulationTest {
         BackendScenario site = new BackendScenario(random.nextLong()).errorRate(errorRate)
                 .requestsPerSecond(RATES[random.nextInt(RATES.length)]).front("nginx", "nginx:1", "api");
         StackScenario shop = site.shop;
-        UnaryOperator<ServiceSpec.Builder> api = backend(random.nextInt(1, 4),
-                rollback().setOrder(
+        UnaryOperator<ServiceSpec.Builder> api = backend(random.nextInt(1, 7),
+                rollback().setDelay(Durations.fromSeconds(10L * random.nextInt(3))).setOrder(
                         random.nextBoolean() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST));
         // The tasks of a "hang" image start when the test says so.
         shop.service("db", "hang-db:1", StackScenario.replicas(1)).service("api", "api:1", api, "db").deploy();
@@ -59,6 +60,10 @@ class BackendWatchSimulationTest {
             site.run(random.nextInt(1, 90));
         }
 
+        // Tasks that fail requests for their first seconds must listen at once, or those would come much later.
+        if (disturbance == Disturbance.SLOW_LISTENERS || (disturbance != Disturbance.WARM_UP && random.nextBoolean())) {
+            site.warmUp("api", () -> random.nextInt(61));
+        }
         shop.service("api", "hang-api:3", api, "db").deploy();
         Service updated = shop.storedService("api");
         assertThat(shop.state().rollout(updated.getId()).orElseThrow().hasWatch()).isTrue();
@@ -76,7 +81,7 @@ class BackendWatchSimulationTest {
                     case WARM_UP -> site.errorRate(1);
                     case DATABASE_RESTART -> site.report("db", TASK_STATE_RUNNING, TASK_STATE_FAILED);
                     case LEADER_CHANGE -> site.leaderChange();
-                    case NONE, EARLIER_BAD_RELEASE -> {}
+                    case NONE, SLOW_LISTENERS, EARLIER_BAD_RELEASE -> {}
                 }
             } else if (second == until) {
                 site.errorRate(errorRate).report("db", TASK_STATE_STARTING, TASK_STATE_RUNNING);

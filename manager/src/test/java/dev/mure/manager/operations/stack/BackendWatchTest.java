@@ -86,6 +86,63 @@ class BackendWatchTest {
         assertPassed();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 0, 55", "4, 10, 12", "8, 10, 3", "8, 0, 60"})
+    void aGoodReleaseIsNotBlamedUntilItListens(int replicas, int delay, int warmUp) throws RejectedException {
+        UpdateConfig.Builder update = rollback().setDelay(Durations.fromSeconds(delay));
+        shop.service("api", "api:1", backend(replicas, update), "db");
+        site.deploy();
+
+        shop.service("api", "api:2", backend(replicas, update), "db");
+        site.warmUp("api", () -> warmUp).run(1).deploy();
+        site.leaderChange().run(150);
+
+        assertPassed();
+    }
+
+    @Test
+    void aBadReleaseThatStartsSlowlyHoldsItsDeploymentAndRollsBackWithinAMinuteOfListening() throws RejectedException {
+        api("faulty:2");
+
+        assertThat(site.warmUp("api", () -> 100).deploy()).isBetween(100, 160);
+        assertRolledBack();
+    }
+
+    @Test
+    void aReleaseThatNeverListensRollsBackAfterItsStartDeadline() throws RejectedException {
+        api("api:2");
+
+        assertThat(site.warmUp("api", () -> 86_400).deploy()).isBetween(300, 360);
+        assertRolledBack();
+    }
+
+    @Test
+    void aGoodReleaseIsNotBlamedForTheSlowStartOfAnother() throws RejectedException {
+        shop.service("auth", "auth:1");
+        site.front("nginx", "nginx:1", "api", "auth").deploy();
+        site.run(90);
+
+        api("api:2").service("auth", "auth:2");
+        site.warmUp("auth", () -> 60).deploy();
+        site.run(150);
+
+        assertPassed();
+    }
+
+    @Test
+    void aWorkerThatNeverListensDelaysNeitherItsDeploymentNorAVerdict() throws RejectedException {
+        shop.service("worker", "worker:1", backend(1, rollback()));
+        site.warmUp("worker", () -> 86_400).front("nginx", "nginx:1", "api", "worker").deploy();
+        site.run(90);
+        shop.service("worker", "worker:2", backend(1, rollback()));
+        assertThat(site.deploy()).isLessThanOrEqualTo(7);
+
+        api("faulty:3").service("worker", "worker:3", backend(1, rollback()));
+
+        assertThat(site.deploy()).isLessThan(60);
+        assertRolledBack();
+    }
+
     @Test
     void aGoodReleaseIsNotBlamedForAnotherDependencyOfTheFront() throws RejectedException {
         shop.service("auth", "auth:1");

@@ -209,12 +209,16 @@ final class StackScenario {
                 TaskStatus.Builder status = task.getStatus().toBuilder();
                 status.getContainerBuilder().clearOpenPorts().addAllOpenPorts(open)
                         .clearClosedPorts().addAllClosedPorts(closed);
-                cluster.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId())
-                        .setNodeId(task.getNodeId()).setStatus(status)
-                        .setSessionId(state().node(task.getNodeId()).orElseThrow().getSession().getId())));
+                report(task, status);
             }
         }
         return this;
+    }
+
+    void report(Task task, TaskStatus.Builder status) {
+        cluster.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId())
+                .setNodeId(task.getNodeId()).setStatus(status)
+                .setSessionId(state().node(task.getNodeId()).orElseThrow().getSession().getId())));
     }
 
     RollBackStackResponse rollBack() throws RejectedException {

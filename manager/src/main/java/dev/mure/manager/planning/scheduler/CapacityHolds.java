@@ -12,6 +12,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.SharedSlot;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,6 +32,9 @@ import java.util.Set;
  * are new to the node. The others leave when their tasks are replaced, if another node fits them.
  * <li>Any other task counts nowhere.
  * </ul>
+ *
+ * <p>A slot that has not run on the node keeps nobody out. It goes first if it can start now, and otherwise the others
+ * merely prefer other nodes.
  *
  * <p>An instance serves one round of the scheduler.
  */
@@ -99,7 +103,7 @@ public final class CapacityHolds {
         }
         return Optional.ofNullable(onlyNodeByTask.get(task.getId()))
                 .or(() -> TaskFailures.predecessorOf(state, task).map(old -> nodes.get(old.getNodeId())))
-                .filter(NodeCapacity::isAwaited).map(node -> node.node().getId()).orElse("");
+                .filter(NodeCapacity::withholds).map(node -> node.node().getId()).orElse("");
     }
 
     /** Returns the movable tasks on the node whose capacity the task awaits; empty if it awaits none. */
@@ -152,7 +156,9 @@ public final class CapacityHolds {
         List<Task> tooLarge = new ArrayList<>();
         for (Task task : queue) {
             ResourceDemand takenOver = takenOverOn(node, task);
-            if (!node.tryHold(task, takenOver) && node.findConflict(state.demandOf(task), takenOver).isEmpty()) {
+            boolean mayHold = !task.hasRestart() || hasRunOn(task, node);
+            if (mayHold && !node.tryHold(task, takenOver)
+                    && node.findConflict(state.demandOf(task), takenOver).isEmpty()) {
                 tooLarge.add(task);
             }
         }
@@ -164,10 +170,22 @@ public final class CapacityHolds {
         for (Task task : tooLarge) {
             ResourceDemand takenOver = takenOverOn(node, task);
             if (vacated.tryHold(task, takenOver)) {
-                node.await(task, takenOver);
+                node.await(task, takenOver, hasRunOn(task, node));
                 movableByAwaitingTask.put(task.getId(), movable);
             }
         }
+    }
+
+    /** True if the node has the slot's data, or a task of the slot has run there, as far as the history tells. */
+    private boolean hasRunOn(Task task, NodeCapacity node) {
+        String nodeId = node.node().getId();
+        List<Task> slot = state.tasksOfSlot(task.getServiceId(), task.getSlot());
+        boolean isPruned = !slot.getFirst().getPredecessorId().isEmpty();
+        return slot.stream()
+                .anyMatch(old -> old.getNodeId().equals(nodeId) && old.getStatus().getRunningClockMillis() > 0)
+                || (isPruned && state.revisionsOf(task.getServiceId()).stream().anyMatch(Revision::getStable))
+                || (eligibilityOf(task).hasMounts()
+                        && (data.allowedNodes(task).isOnly(nodeId) || binds.ownNode(task).equals(Optional.of(nodeId))));
     }
 
     /** True if the slot ran on the node and has no live task. A short task history prunes the predecessor at once. */

@@ -53,9 +53,11 @@ public final class NodeCapacity {
     private final Set<String> reservedNames = new HashSet<>();
     /** The pending tasks that {@linkplain CapacityHolds hold} capacity, by id. The free amounts exclude it. */
     private final Map<String, Hold> holds = new LinkedHashMap<>();
-    private final List<Task> awaiting = new ArrayList<>();
+    private final List<Task> withholding = new ArrayList<>();
     /** The sum of the resources that tasks await. The free amounts include it. */
     private ResourceDemand awaited = ResourceDemand.NONE;
+    /** The part of it that slots which are new to the node cannot get. */
+    private ResourceDemand withheld = ResourceDemand.NONE;
     private long nanoCpus;
     private long memoryBytes;
 
@@ -90,8 +92,9 @@ public final class NodeCapacity {
         copy.reservedPorts.addAll(reservedPorts);
         copy.countAdjustments.putAll(countAdjustments);
         copy.holds.putAll(holds);
-        copy.awaiting.addAll(awaiting);
+        copy.withholding.addAll(withholding);
         copy.awaited = awaited;
+        copy.withheld = withheld;
         return copy;
     }
 
@@ -125,28 +128,36 @@ public final class NodeCapacity {
         return holds.containsKey(task.getId());
     }
 
-    /** Counts the reservations of a pending task that does not fit yet against the slots that are new to the node. */
-    void await(Task task, ResourceDemand takenOver) {
-        awaiting.add(task);
-        awaited = awaited.plus(state.demandOf(task).max(takenOver).minus(takenOver));
+    /**
+     * Counts the reservations of a pending task that does not fit yet.
+     *
+     * @param withhold true to keep out the slots that are new to the node
+     */
+    void await(Task task, ResourceDemand takenOver, boolean withhold) {
+        ResourceDemand amount = state.demandOf(task).max(takenOver).minus(takenOver);
+        awaited = awaited.plus(amount);
+        if (withhold) {
+            withholding.add(task);
+            withheld = withheld.plus(amount);
+        }
     }
 
-    boolean isAwaited() {
-        return !awaiting.isEmpty();
+    boolean withholds() {
+        return !withholding.isEmpty();
     }
 
     /** True if a task with this demand would use resources that another task awaits. */
     boolean isAwaited(ResourceDemand demand) {
-        return isAwaited() && !hasResources(demand, ResourceDemand.NONE, awaited);
+        return !awaited.equals(ResourceDemand.NONE) && !hasResources(demand, ResourceDemand.NONE, awaited);
     }
 
     Optional<Task> findHolder(String homeNodeId) {
         return Stream.concat(holds.values().stream().map(Hold::task),
-                awaiting.stream().filter(_ -> !homeNodeId.equals(node.getId()))).findFirst();
+                withholding.stream().filter(_ -> !homeNodeId.equals(node.getId()))).findFirst();
     }
 
     ResourceDemand withheldFrom(TaskRequirements requirements) {
-        return requirements.homeNodeId().equals(node.getId()) ? ResourceDemand.NONE : awaited;
+        return requirements.homeNodeId().equals(node.getId()) ? ResourceDemand.NONE : withheld;
     }
 
     private void countPeakOnly(SharedSlot slot) {

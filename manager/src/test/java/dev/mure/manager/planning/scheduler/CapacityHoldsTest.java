@@ -78,6 +78,52 @@ class CapacityHoldsTest {
         assertThat(databaseNodes(cluster.settleFor(10_000))).containsExactly("n1");
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 5", "true, 5", "false, 0"})
+    void aServiceThatNeverRanDoesNotBlockAFailover(boolean global, int historyLimit) {
+        Scenario cluster =
+                sized(2).updateCluster(settings -> settings.setTaskHistoryLimit(historyLimit)).scale(2)
+                        .settleFor(10_000);
+        TaskSpec.Builder spec = constraint("node.hostname==n1").apply(memory(7).apply(TaskSpec.newBuilder()));
+        Mutation.Builder report = databaseWith(1);
+        if (global) {
+            report.getPutServiceBuilder().getGlobalBuilder();
+        }
+        cluster.commit(revision(spec), report).settleFor(10_000);
+
+        cluster.nodeDown("n2").settleFor(10_000);
+
+        assertThat(cluster.placement()).isEqualTo("1@n1 2@n1");
+        assertThat(databaseNodes(cluster)).isEmpty();
+    }
+
+    @Test
+    void aServiceWithAMissingImageHoldsNothingBetweenItsAttempts() {
+        Scenario cluster = sized(2).availability("n1", Availability.PAUSE).scale(1).settleFor(10_000)
+                .availability("n1", Availability.ACTIVE);
+        TaskSpec.Builder spec = constraint("node.hostname==n1").apply(memory(7).apply(TaskSpec.newBuilder()));
+        spec.getContainerBuilder().setImage("bad:1");
+        spec.getRestartBuilder().setCondition(RestartPolicy.Condition.ANY).setDelay(Durations.fromSeconds(5));
+        cluster.commit(revision(spec), databaseWith(1)).settleFor(10_000);
+
+        cluster.nodeDown("n2").settleFor(60_000);
+
+        assertThat(cluster.placement()).isEqualTo("1@n1");
+    }
+
+    @Test
+    void theAdvisedRestartMakesRoomForAServiceThatNeverRan() {
+        Scenario cluster = sized(2).scale(2).settleFor(10_000);
+        cluster.commit(revision(constraint("node.hostname==n1").apply(memory(7).apply(TaskSpec.newBuilder()))),
+                databaseWith(1)).settleFor(10_000);
+        assertThat(explain(cluster)).extracting(Explanation::getCommand)
+                .containsExactly("mure service update --force web");
+
+        cluster.update(spec -> spec.setForceUpdate(1)).settleFor(60_000);
+
+        assertThat(databaseNodes(cluster)).containsExactly("n1");
+    }
+
     @Test
     void aPinnedTaskGetsItsPortBeforeAnOlderTask() {
         PlacementScenario cluster = nodes("n1", "n2").availability("n1", Availability.PAUSE).service("web", port(80))
@@ -208,10 +254,12 @@ class CapacityHoldsTest {
         TaskSpec.Builder spec = option.apply(memory(4).apply(TaskSpec.newBuilder())).setRestart(
                 RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.ANY)
                         .setDelay(Durations.fromSeconds(5)));
-        return sized(nodes).commit(
-                Mutation.newBuilder()
-                        .setPutRevision(Revision.newBuilder().setServiceId("db").setNumber(1).setTask(spec)),
-                databaseWith(1)).settleFor(10_000);
+        return sized(nodes).commit(revision(spec), databaseWith(1)).settleFor(10_000);
+    }
+
+    private static Mutation.Builder revision(TaskSpec.Builder spec) {
+        return Mutation.newBuilder()
+                .setPutRevision(Revision.newBuilder().setServiceId("db").setNumber(1).setTask(spec));
     }
 
     private static Scenario scaleDatabase(Scenario cluster, int replicas) {

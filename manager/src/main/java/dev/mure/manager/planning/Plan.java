@@ -2,6 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.v1.AssignTask;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ExplainPending;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.Mutation;
@@ -115,9 +116,10 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
             add(Mutation.newBuilder().setSetRunTimer(SetRunTimer.newBuilder().setServiceId(serviceId)));
         }
 
-        public void explainPending(Task task, String error) {
+        public void explainPending(Task task, ErrorReason.Code code, String error) {
             add(Mutation.newBuilder()
-                    .setExplainPending(ExplainPending.newBuilder().setTaskId(task.getId()).setError(error)));
+                    .setExplainPending(
+                            ExplainPending.newBuilder().setTaskId(task.getId()).setCode(code).setError(error)));
         }
 
         public void orphan(Task task, String error) {

@@ -68,6 +68,9 @@ public final class StateDigest {
         if (task.hasLeaving()) {
             normalized.getLeavingBuilder().getOrderBuilder().clearClockMillis();
         }
+        if (task.getNodeId().isEmpty()) {
+            normalized.getStatusBuilder().clearErrorReason(); // Older releases do not store the scheduler's.
+        }
         // The message of a discarded unknown task is not in the log, and was reworded.
         if (task.getServiceId().isEmpty()) {
             normalized.getStatusBuilder().clearMessage();

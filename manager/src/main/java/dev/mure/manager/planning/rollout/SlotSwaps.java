@@ -33,7 +33,6 @@ final class SlotSwaps {
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
     private final SlotOrder order;
-    private final InPlaceUpdates inPlace;
     private final RemovalFence fence;
     private final MoveFence moves;
     private final IdSource ids;
@@ -47,7 +46,6 @@ final class SlotSwaps {
         this.policy = policy;
         this.progress = progress;
         this.order = new SlotOrder(state, service, policy.config().getOrder());
-        this.inPlace = new InPlaceUpdates(state, nowMillis);
         this.fence = new RemovalFence(state);
         this.moves = new MoveFence(state);
         this.ids = ids;
@@ -153,7 +151,7 @@ final class SlotSwaps {
     private boolean isStartFirst(SlotTransition transition, SlotProgress.Builder slot) {
         return transition.isDirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
                 && (transition.isRunning() || transition.runsAlongside()
-                        || transition.successor().flatMap(inPlace::stopFirstReason).isPresent());
+                        || transition.successor().flatMap(InPlaceUpdates::stopFirstReason).isPresent());
     }
 
     /**
@@ -204,13 +202,14 @@ final class SlotSwaps {
     private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge,
             boolean retainsOldTask) {
         Task successor = transition.successor().orElseThrow();
-        Optional<String> fallback = order.fallbackReason(successor).or(() -> inPlace.stopFirstReason(successor));
+        Optional<String> stopFirst =
+                order.fallbackReason(successor).or(() -> InPlaceUpdates.stopFirstReason(successor));
         if (slot.getGood()) {
             if (!retainsOldTask) {
                 transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
             }
-        } else if (!retainsOldTask && fallback.isPresent()) {
-            slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(fallback.get());
+        } else if (!retainsOldTask && stopFirst.isPresent()) {
+            slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(stopFirst.get());
             plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);
             if (progress.isAdvancing()) {
                 createTask(transition);

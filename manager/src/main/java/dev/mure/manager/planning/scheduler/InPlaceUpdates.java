@@ -7,6 +7,7 @@ import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.Node;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -34,26 +35,13 @@ public final class InPlaceUpdates {
         }
     }
 
-    private final ClusterState state;
-    private final long nowMillis;
-    /** Created lazily, because it scans all nodes. */
-    private @Nullable NodeRanking ranking;
-
-    public InPlaceUpdates(ClusterState state, long nowMillis) {
-        this.state = state;
-        this.nowMillis = nowMillis;
-    }
+    private InPlaceUpdates() {}
 
     /** Returns the reason if the scheduler has found no node, and will only once the slot is updated stop-first. */
-    public Optional<String> stopFirstReason(Task task) {
-        if (!task.getNodeId().isEmpty() || task.getStatus().getError().isEmpty()
-                || new BindLocator(state).dataPaths(task).isEmpty()) {
-            return Optional.empty();
-        }
-        if (ranking == null) {
-            ranking = new NodeRanking(state, nowMillis);
-        }
-        return ranking.findInPlaceBlocker(task).filter(found -> !found.stopping()).map(Blocker::describe);
+    public static Optional<String> stopFirstReason(Task task) {
+        return task.getStatus().getErrorReason().getCode() == ErrorReason.Code.OLD_TASK_USES_CAPACITY
+                ? Optional.of(task.getStatus().getError())
+                : Optional.empty();
     }
 
     /** Returns a warning if the start-first rollout that is about to begin will replace a task stop-first. */

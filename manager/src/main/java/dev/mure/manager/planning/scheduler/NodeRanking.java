@@ -15,6 +15,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.NetworkAddress;
@@ -156,10 +157,6 @@ final class NodeRanking {
         return findInPlaceBlocker(task, classify(task), Map.of());
     }
 
-    Optional<InPlaceUpdates.Blocker> findInPlaceBlocker(Task task) {
-        return findInPlaceBlocker(task, classify(task), takenOver(task));
-    }
-
     /** Returns a blocker if only the slot's own tasks keep the task from its data, and the next best node has none. */
     private Optional<InPlaceUpdates.Blocker> findInPlaceBlocker(Task task, TaskClass taskClass,
             Map<String, ResourceDemand> takenOver) {
@@ -189,23 +186,28 @@ final class NodeRanking {
         return Optional.empty();
     }
 
+    /** The reason why a task stays pending. */
+    record Refusal(Code code, String error) {}
+
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
-    String explainUnschedulable(Task task) {
+    Refusal explainUnschedulable(Task task) {
         TaskClass taskClass = Optional.ofNullable(dataBoundClasses.get(task.getId())).orElseGet(() -> classify(task));
         Map<String, ResourceDemand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
         Optional<InPlaceUpdates.Blocker> blocker = findInPlaceBlocker(task, taskClass, takenOver);
         if (blocker.isPresent()) {
-            return blocker.get().describe();
+            return new Refusal(blocker.get().stopping() ? Code.WAITING_FOR_DATA : Code.OLD_TASK_USES_CAPACITY,
+                    blocker.get().describe());
         }
         String reason = takenOver.isEmpty()
                 ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
                 : reason(task, taskClass, takenOver);
         if (taskClass.data.required().isPresent()) {
-            return new DataWaitReason(state, data).describe(task, reason);
+            return new Refusal(Code.WAITING_FOR_DATA, new DataWaitReason(state, data).describe(task, reason));
         }
         return awaitedNode(task, taskClass.data)
-                .map(node -> "waiting for " + node.getName() + ", which has the data of its bind mounts: " + reason)
-                .orElse(reason);
+                .map(node -> new Refusal(Code.WAITING_FOR_DATA,
+                        "waiting for " + node.getName() + ", which has the data of its bind mounts: " + reason))
+                .orElse(new Refusal(Code.NO_SUITABLE_NODE, reason));
     }
 
     private Optional<Node> awaitedNode(Task task, DataNodes allowed) {

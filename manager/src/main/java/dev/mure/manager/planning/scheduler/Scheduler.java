@@ -123,10 +123,14 @@ public final class Scheduler implements Planner {
                 placed++;
             }
         }
-        unschedulable.stream()
-                .filter(task -> !task.getStatus().getError().equals(ranking.explainUnschedulable(task)))
-                .sorted(QUEUE_ORDER)
-                .forEach(task -> plan.explainPending(task, ranking.explainUnschedulable(task)));
+        unschedulable.sort(QUEUE_ORDER);
+        for (Task task : unschedulable) {
+            NodeRanking.Refusal refusal = ranking.explainUnschedulable(task);
+            if (!task.getStatus().getError().equals(refusal.error())
+                    || task.getStatus().getErrorReason().getCode() != refusal.code()) {
+                plan.explainPending(task, refusal.code(), refusal.error());
+            }
+        }
         return new Placement(plan.build(), placed > 0);
     }
 

@@ -433,8 +433,18 @@ final class Mutations {
     }
 
     private boolean explainPending(ExplainPending explain) {
-        return updateTask(explain.getTaskId(),
-                task -> task.getNodeId().isEmpty() && !task.getStatus().getError().equals(explain.getError()),
+        Task old = draft.task(explain.getTaskId()).filter(task -> task.getNodeId().isEmpty()).orElse(null);
+        if (old == null) {
+            return false;
+        }
+        if (old.getStatus().getErrorReason().getCodeValue() != explain.getCodeValue()) {
+            // Older managers ignore the code, so it alone must not change the task's versions.
+            Task.Builder coded = old.toBuilder();
+            coded.getStatusBuilder().getErrorReasonBuilder().setCodeValue(explain.getCodeValue());
+            draft.replaceTask(old, coded.build());
+        }
+        return updateTask(old.getId(),
+                task -> !task.getStatus().getError().equals(explain.getError()),
                 task -> task.setStatus(
                         task.getStatus().toBuilder().setError(explain.getError()).setVersion(draft.index())));
     }

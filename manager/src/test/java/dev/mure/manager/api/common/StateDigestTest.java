@@ -9,6 +9,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.DiscardUnknownTask;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.Event;
 import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
@@ -55,6 +56,11 @@ class StateDigestTest {
                 named("the earlier message of a discarded task", inTasks(task -> {
                     if (task.getId().equals("unknown")) {
                         task.getStatusBuilder().setMessage("held by an agent, known to nobody");
+                    }
+                })),
+                named("the scheduler's reason", inTasks(task -> {
+                    if (task.getNodeId().isEmpty()) {
+                        task.getStatusBuilder().getErrorReasonBuilder().setCode(ErrorReason.Code.NO_SUITABLE_NODE);
                     }
                 })),
                 named("a newer release's field", inTasks(task -> task.getStatusBuilder().setUnknownFields(unknown))));

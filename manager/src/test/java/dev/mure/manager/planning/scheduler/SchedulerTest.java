@@ -9,10 +9,12 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ExplainPending;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node.Availability;
 import dev.mure.v1.PutNode;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
 import java.util.List;
@@ -127,6 +129,19 @@ class SchedulerTest {
                 new Scheduler(Integer.MAX_VALUE).plan(state, Changes.due(List.of(TimerKey.task(second))), web.now());
         assertThat(plan.mutations()).singleElement()
                 .satisfies(mutation -> assertThat(mutation.toString()).contains(second));
+    }
+
+    /** An older manager skips that mutation, and its task must keep the same versions. */
+    @Test
+    void addsTheCodeToAnOlderLeadersReasonWithoutChangingVersions() {
+        Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 1);
+        Task pending = web.newest(1);
+        assertThat(pending.getStatus().getErrorReason().getCode()).isEqualTo(ErrorReason.Code.NO_SUITABLE_NODE);
+
+        web.commit(Mutation.newBuilder().setExplainPending(
+                ExplainPending.newBuilder().setTaskId(pending.getId()).setError(pending.getStatus().getError())));
+
+        assertThat(web.leaderChange().newest(1)).isEqualTo(pending);
     }
 
     @Test

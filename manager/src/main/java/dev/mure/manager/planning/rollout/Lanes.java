@@ -113,7 +113,9 @@ final class Lanes {
             if (retryAt > nowMillis) {
                 wakeAt.accept(retryAt);
             } else if (!progress.started(transition.number())
-                    || (!progress.isInProgress(transition.number()) && transition.successor().isEmpty())) {
+                    || (!progress.isInProgress(transition.number()) && transition.successor().isEmpty()
+                    // A retry would cancel the slot's fallback.
+                            && transition.waitingOldTask().isEmpty())) {
                 due.add(transition);
             }
         }

@@ -68,7 +68,8 @@ final class RolloutStart {
                 .setToRevision(service.getRevision())
                 .setSlotsTotal(toUpdate.size())
                 .setPromoted(policy.config().getSharesCount() > 0 && isProven(state, service, transitions, replaced))
-                .addAllSlots(remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList());
+                .addAllSlots(remaining.stream().map(transition -> carryOver(transition, replaced, policy, nowMillis))
+                        .toList());
         // A node that catches up must not put a revision on trial again that has long been stable.
         if (state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
             TrafficWatches.begin(state, service, rollout);
@@ -140,7 +141,7 @@ final class RolloutStart {
             boolean needsTask = !transition.isDirty() && transition.isPermanentlyTerminated()
                     && (onProbation || (before.getRetryClockMillis() > 0 && before.getSettledClockMillis() == 0));
             if (needsTask || (started && (!transition.isDirty() || transition.successor().isPresent()))) {
-                SlotProgress.Builder slot = carryOver(transition, policy, nowMillis).toBuilder();
+                SlotProgress.Builder slot = carryOver(transition, Optional.of(rollout), policy, nowMillis).toBuilder();
                 if (needsTask) {
                     slot.setRetryClockMillis(Math.max(1, nowMillis));
                 }
@@ -175,13 +176,16 @@ final class RolloutStart {
                 .clearPausedAt();
     }
 
-    private static SlotProgress carryOver(SlotTransition transition, UpdatePolicy policy, long nowMillis) {
+    private static SlotProgress carryOver(SlotTransition transition, Optional<Rollout> from, UpdatePolicy policy,
+            long nowMillis) {
         boolean settled = !transition.isDirty() && transition.successor().filter(TaskStates::isRunning).isPresent();
         return SlotProgress.newBuilder()
                 .setSlot(transition.number())
                 .setStartedClockMillis(Math.max(1, nowMillis))
                 .setSettledClockMillis(settled ? Math.max(1, nowMillis) : 0)
                 .setGood(settled)
+                .setFallbackRevision(from.flatMap(rollout -> RolloutStates.progressOf(rollout, transition.number()))
+                        .map(SlotProgress::getFallbackRevision).orElse(0L))
                 .setDeadlineClockMillis(policy.slotDeadline(transition, nowMillis))
                 .setOrder(transition.runsAlongside() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
                 .setRetryClockMillis(!settled && transition.waitsForRestart() ? Math.max(1, nowMillis) : 0)

@@ -33,6 +33,7 @@ final class SlotSwaps {
     private final UpdatePolicy policy;
     private final RolloutDraft progress;
     private final SlotOrder order;
+    private final SlotFallback fallback;
     private final RemovalFence fence;
     private final MoveFence moves;
     private final IdSource ids;
@@ -46,6 +47,7 @@ final class SlotSwaps {
         this.policy = policy;
         this.progress = progress;
         this.order = new SlotOrder(state, service, policy.config().getOrder());
+        this.fallback = new SlotFallback(state, service, ids, plan);
         this.fence = new RemovalFence(state);
         this.moves = new MoveFence(state);
         this.ids = ids;
@@ -61,6 +63,7 @@ final class SlotSwaps {
         SlotProgress.Builder slot =
                 progress.start(transition.number(), nowMillis, policy.slotDeadline(transition, nowMillis));
         order.decide(transition, slot);
+        SlotFallback.track(transition, slot);
         if (transition.successor().isEmpty()) {
             createTask(transition);
         }
@@ -117,6 +120,10 @@ final class SlotSwaps {
                 continue;
             }
             SlotProgress.Builder slot = progress.find(transition.number()).orElseThrow();
+            SlotFallback.track(transition, slot);
+            if (fallback.refill(transition, slot)) {
+                continue;
+            }
             if (transition.successor().isEmpty()) {
                 retryIfDue(transition, slot);
             } else if (isStartFirst(transition, slot)) {

@@ -206,6 +206,20 @@ final class SlotTransition {
                 && oldTasks.stream().anyMatch(task -> task.getRevision() == revision);
     }
 
+    /** Returns the old task that waits to start in a slot in which none serves. A restart after a failure does not count. */
+    Optional<Task> waitingOldTask() {
+        return oldTasks.stream()
+                .filter(task -> serving.isEmpty() && !task.hasRestart() && EffectiveTaskState.waitsToStart(state, task))
+                .findFirst();
+    }
+
+    /** True if a new task has got past its preparation, even if it has terminated since. */
+    boolean hasPreparedNewTask() {
+        return newTasks.stream().map(task -> task.getStatus().getState())
+                .anyMatch(observed -> !TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)
+                        && observed != TaskState.TASK_STATE_REJECTED);
+    }
+
     /** True if all old tasks are lost, so it is unknown whether any of them still runs. */
     boolean isLost() {
         return oldTasks.stream().allMatch(task -> EffectiveTaskState.isLost(state, task));

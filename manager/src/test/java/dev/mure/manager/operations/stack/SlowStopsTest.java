@@ -19,6 +19,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests updates, rollbacks and drains of a worker whose old tasks use a grace period of 30 minutes. */
@@ -79,6 +81,96 @@ class SlowStopsTest {
         update("busy:3");
         finishJobs();
         assertThat(startedRevisions()).containsExactly(1L, 3L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PAUSE, false, 5", "PAUSE, true, 5", "PAUSE, false, 0", "CONTINUE, false, 5", "CONTINUE, true, 0"})
+    void aSupersededReleaseRunsIfTheNextCannotBePrepared(UpdateConfig.FailureAction action, boolean onAnotherNode,
+            int historyLimit) throws Exception {
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(historyLimit));
+        settings.getUpdateBuilder().setFailureAction(action);
+        worker("busy:1", 1).deploySuccessfully();
+        if (onAnotherNode) {
+            shop.cluster.availability(tasks().getFirst().getNodeId(), Node.Availability.PAUSE);
+        }
+        update("quick:2");
+
+        update("bad:3");
+        shop.cluster.leaderChange();
+        pass(1);
+        finishJobs();
+        pass(2);
+
+        assertThat(shop.runningImages()).isEqualTo("worker=quick:2");
+        assertThat(rollout().getFailure().getSlot()).isEqualTo(1);
+        update("quick:4");
+        pass(1);
+        assertThat(shop.runningImages()).isEqualTo("worker=quick:4");
+    }
+
+    @Test
+    void aSupersededReleaseWaitsForTheStartDeadlineOfATaskThatFindsNoNode() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        update("quick:2");
+        shop.updateManually("worker", spec -> {
+            spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.zone==none");
+            return image("quick:3").apply(spec);
+        });
+        finishJobs();
+
+        pass(4);
+        assertThat(startedRevisions()).containsExactly(1L);
+        pass(2);
+        assertThat(startedRevisions()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void aThirdUpdateDoesNotMakeAnUnpreparedReleaseTheFallback() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        update("quick:2");
+
+        shop.updateManually("worker", image("bad:3"));
+        update("bad:4");
+        finishJobs();
+
+        assertThat(shop.runningImages()).isEqualTo("worker=quick:2");
+    }
+
+    @Test
+    void aRejectedReleaseIsNoFallback() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        update("quick:2");
+        shop.cluster.commit(Mutation.newBuilder().setPutRevision(
+                shop.state().currentRevision(shop.storedService("worker")).orElseThrow().toBuilder()
+                        .setRejected(true)));
+
+        update("bad:3");
+        finishJobs();
+
+        assertThat(startedRevisions()).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void aTypoDuringADrainLeavesTheReplacementItsRelease() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        drain(tasks().getFirst().getNodeId());
+
+        update("bad:2");
+        finishJobs();
+
+        assertThat(startedRevisions()).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void aReleaseThatWasPreparedAndCrashesHasNoFallback() throws Exception {
+        worker("busy:1", 1).deploySuccessfully();
+        update("quick:2");
+        update("crash:3");
+
+        shop.cluster.observe(stopping().getFirst(), TaskState.TASK_STATE_SHUTDOWN);
+        pass(1);
+
+        assertThat(startedRevisions()).doesNotContain(2L);
     }
 
     @Test

@@ -37,7 +37,7 @@ final class ForwardedRequest {
         Domain domain = route.site().domain();
         upgrade = ProxyHeaders.requestedUpgrade(request);
         visitor = domain.getSticky() ? Optional.of(Visitor.of(headers)) : Optional.empty();
-        stickyTask = visitor.map(known -> new StickyTask(known, route.site().route().getServiceId(), headers));
+        stickyTask = visitor.map(known -> new StickyTask(known, route.site().route(), headers));
         ProxyHeaders.prepareRequest(headers, route, peer);
         upgrade.ifPresent(protocols -> ProxyHeaders.addUpgrade(headers, protocols));
         cachedEtags = domain.getCompress() ? ResponseCompressor.restoreEtags(headers) : "";

@@ -28,11 +28,10 @@ import org.slf4j.LoggerFactory;
  * One domain of a service, prepared for routing requests.
  *
  * @param segments the segments of the domain's path, in lower case
- * @param share the division of requests between revisions; empty if every task gets the same share
  * @param passwords the password hashes by user; empty if the domain needs no password
  * @param allowed the ranges of the domain's allow list, if it has one
  */
-record Site(Route route, Domain domain, List<String> segments, Optional<RequestShare> share,
+record Site(Route route, Domain domain, List<String> segments,
         Optional<Map<String, String>> passwords, AddressRanges allowed, HttpHeaders headers, Duration timeout) {
     private static final Logger log = LoggerFactory.getLogger(Site.class);
     /** Includes the variants that only CDNs read. */
@@ -42,23 +41,10 @@ record Site(Route route, Domain domain, List<String> segments, Optional<RequestS
     static Site of(Route route, Domain domain, HostRoute host) {
         Duration timeout = ProtoTime.toDuration(domain.getTimeout());
         List<String> segments = Arrays.stream(domain.getPath().toLowerCase(Locale.ROOT).split("/")).skip(1).toList();
-        return new Site(route, domain, segments, shareOf(route, domain),
+        return new Site(route, domain, segments,
                 domain.getBasicAuth().isEmpty() ? Optional.empty() : Optional.of(passwords(domain, host)),
                 new AddressRanges(domain.getAllowList()), headersOf(domain),
                 timeout.isZero() ? HttpLimits.SILENCE_TIMEOUT : timeout);
-    }
-
-    /** A sticky visitor needs a revision in every update, so its share follows the tasks unless a stage sets it. */
-    private static Optional<RequestShare> shareOf(Route route, Domain domain) {
-        if (route.hasShare()) {
-            return Optional.of(route.getShare());
-        }
-        long newest = route.getTargetsList().stream().mapToLong(RouteTarget::getRevision).max().orElse(0);
-        long count = route.getTargetsList().stream().filter(target -> target.getRevision() == newest).count();
-        return domain.getSticky() && count < route.getTargetsCount()
-                ? Optional.of(RequestShare.newBuilder().setRevision(newest)
-                        .setFraction((double) count / route.getTargetsCount()).build())
-                : Optional.empty();
     }
 
     /** Admits nobody if the secret is missing or unreadable. */
@@ -106,12 +92,14 @@ record Site(Route route, Domain domain, List<String> segments, Optional<RequestS
 
     /** Draws the revisions that a request should go to; empty if any will do. */
     Optional<Predicate<RouteTarget>> drawRevisions(Optional<Visitor> visitor) {
-        return share.map(current -> {
-            double draw = visitor.map(known -> known.draw(current.getRevision()))
-                    .orElseGet(() -> ThreadLocalRandom.current().nextDouble());
-            boolean inShare = draw < current.getFraction();
-            return target -> (target.getRevision() == current.getRevision()) == inShare;
-        });
+        if (!route.hasShare()) {
+            return Optional.empty();
+        }
+        RequestShare share = route.getShare();
+        double draw = visitor.map(known -> known.draw(share.getRevision()))
+                .orElseGet(() -> ThreadLocalRandom.current().nextDouble());
+        boolean inShare = draw < share.getFraction();
+        return Optional.of(target -> (target.getRevision() == share.getRevision()) == inShare);
     }
 
     boolean matches(String canonicalPath) {

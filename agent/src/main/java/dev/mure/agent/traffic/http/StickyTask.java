@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.ports.LoadBalancer;
+import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.HexFormat;
@@ -9,18 +10,21 @@ import java.util.SplittableRandom;
 
 /**
  * Keeps a visitor's request on the task that responded last, which a cookie names by a hash. Hashing the visitor alone
- * would move visitors whenever a task is added.
+ * would move visitors whenever a task is added. A visitor without that task goes to its own slot, so an update leaves
+ * every task with the same share.
  */
 final class StickyTask implements LoadBalancer.Affinity {
     private final Visitor visitor;
     /** Differs between services, which may share a host name. */
     private final String cookie;
     private final OptionalLong pinned;
+    private final boolean slotVacant;
     private String avoidedTaskId = "";
 
-    StickyTask(Visitor visitor, String serviceId, HttpHeaders request) {
+    StickyTask(Visitor visitor, Route route, HttpHeaders request) {
         this.visitor = visitor;
-        cookie = "mure_task_" + HexFormat.of().toHexDigits(serviceId.hashCode());
+        slotVacant = route.getSlotVacant();
+        cookie = "mure_task_" + HexFormat.of().toHexDigits(route.getServiceId().hashCode());
         pinned = Visitor.readCookie(request, cookie);
     }
 
@@ -32,7 +36,12 @@ final class StickyTask implements LoadBalancer.Affinity {
     /** Uses rendezvous hashing, so that a visitor's concurrent requests select the same task on every node. */
     @Override
     public long rank(RouteTarget task) {
-        return task.getTaskId().equals(avoidedTaskId) ? Long.MIN_VALUE : hash(visitor.id(), task);
+        if (task.getTaskId().equals(avoidedTaskId)) {
+            return Long.MIN_VALUE;
+        }
+        // The slot decides the upper half, and the task the lower. The shift keeps it independent of Visitor.draw.
+        long ofSlot = new SplittableRandom(visitor.id() + ((long) task.getSlot() << Integer.SIZE)).nextLong();
+        return (ofSlot << Integer.SIZE) | (hash(visitor.id(), task) >>> Integer.SIZE);
     }
 
     /** Makes a retry prefer other tasks to the one that has dropped the request. */
@@ -42,7 +51,7 @@ final class StickyTask implements LoadBalancer.Affinity {
 
     /** Sets only a cookie that has changed, because shared caches do not store a response that sets one. */
     void addCookie(HttpHeaders response, RouteTarget responder, boolean secure) {
-        if (!isPinned(responder)) {
+        if (!slotVacant && !isPinned(responder)) {
             Visitor.setCookie(response, cookie, hash(0, responder), secure);
         }
     }

@@ -9,18 +9,22 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a sticky domain keeps browsers on their tasks. */
 class StickyTaskTest extends HttpProxyFixture {
     private static final Pattern SET_COOKIE = Pattern.compile("(?i)set-cookie: ((\\w+)=\\w+)");
 
     /** Each starts with only the cookie that older agents set. */
-    private final List<Browser> browsers = IntStream.range(0, 24).mapToObj(Browser::new).toList();
+    private final List<Browser> browsers = new ArrayList<>(IntStream.range(0, 24).mapToObj(Browser::new).toList());
     private RouteTarget a;
     private RouteTarget b;
 
@@ -152,13 +156,60 @@ class StickyTaskTest extends HttpProxyFixture {
         List<String> before = visit(shop);
         RouteTarget canary = ofRevision(2, echoTask(local, "new"));
         shop.serve(a, b, canary);
-        assertThat(visit(shop)).contains("new").isEqualTo(withShare(before, 1.0 / 3));
+        assertThat(visit(shop)).as("without a share stage").isEqualTo(before);
 
         for (double share : List.of(0.5, 0.0)) {
             shop.route.getShareBuilder().setRevision(2).setFraction(share);
             shop.serve(a, b, canary);
             assertThat(visit(shop)).isEqualTo(withShare(before, share));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUpdateLeavesTheTasksBalancedAndMovesNoBrowserBack(boolean startFirst) throws Exception {
+        IntStream.range(browsers.size(), 120).mapToObj(Browser::new).forEach(browsers::add);
+        List<RouteTarget> targets = new ArrayList<>();
+        for (int slot = 1; slot <= 4; slot++) {
+            targets.add(inSlot(slot, 1));
+        }
+        List<String> before = visitWith(targets, List.of());
+
+        List<String> tasks = before;
+        for (int slot = 1; slot <= 4; slot++) {
+            RouteTarget successor = inSlot(slot, 2);
+            RouteTarget old = targets.removeFirst();
+            shop.route.setSlotVacant(!startFirst);
+            tasks = visitWith(startFirst
+                    ? Stream.concat(targets.stream(), Stream.of(old, successor)).toList()
+                    : targets, tasks);
+            targets.add(successor);
+            shop.route.setSlotVacant(false);
+            tasks = visitWith(targets, tasks);
+        }
+
+        for (String task : Set.copyOf(tasks)) {
+            assertThat(Collections.frequency(tasks, task)).as(task).isLessThanOrEqualTo(45);
+        }
+        assertThat(tasks).isEqualTo(before.stream().map(task -> task.replace("v1", "v2")).toList());
+        targets.add(inSlot(5, 2));
+        assertThat(visitWith(targets, tasks)).as("pinned again").isEqualTo(tasks);
+    }
+
+    private RouteTarget inSlot(int slot, int revision) throws IOException {
+        return ofRevision(revision, echoTask(local, "v" + revision + "." + slot)).toBuilder().setSlot(slot).build();
+    }
+
+    /** Checks that every browser that has seen the new revision gets it again. */
+    private List<String> visitWith(List<RouteTarget> targets, List<String> previous) throws IOException {
+        shop.serve(targets.toArray(RouteTarget[]::new));
+        List<String> tasks = visit(shop);
+        for (int i = 0; i < previous.size(); i++) {
+            if (previous.get(i).startsWith("v2")) {
+                assertThat(tasks.get(i)).startsWith("v2");
+            }
+        }
+        return tasks;
     }
 
     /** Uses the draw by which older agents select the revision too. */

@@ -4,12 +4,14 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.TaskHostnames;
+import dev.mure.v1.Domain;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -80,10 +82,17 @@ public final class ServiceRoutes {
         }
         state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
                 .ifPresent(route::setShare);
+        route.setSlotVacant(!route.hasShare() && hasVacantSlot(state, service, route.getTargetsList()));
         route.addAllBlockingTaskIds(BlockingStops.taskIds(state, service));
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getDisconnectedCount() == 0 || hasLiveTasks)).build();
+    }
+
+    private static boolean hasVacantSlot(ClusterState state, Service service, List<RouteTarget> targets) {
+        return service.getEndpoint().getDomainsList().stream().anyMatch(Domain::getSticky)
+                && state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
+                && targets.stream().map(RouteTarget::getSlot).distinct().count() < Slot.count(state, service.getId());
     }
 
     /** True if the service's route may have host names. */

@@ -8,6 +8,7 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.traffic.DomainReadiness;
+import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -116,6 +117,18 @@ class DomainReadinessTest {
         shop.advance(30).updateManually("web", StackScenario.replicas(2));
 
         assertThat(awaitedPorts()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"',sticky', true", "'', false"})
+    void onlyTheRouteOfAStickyDomainTellsOfAVacantSlot(String option, boolean expected) throws RejectedException {
+        deploy("a.test:1,tls=off" + option);
+        assertThat(ServiceRoutes.of(shop.state(), web().getId()).orElseThrow().getSlotVacant()).isFalse();
+
+        update("hang:2", "a.test:1,tls=off" + option);
+        shop.advance(20);
+
+        assertThat(ServiceRoutes.of(shop.state(), web().getId()).orElseThrow().getSlotVacant()).isEqualTo(expected);
     }
 
     @Test

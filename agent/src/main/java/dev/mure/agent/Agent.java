@@ -197,7 +197,7 @@ final class Agent {
                                 ConfirmationCall.send(channel, root);
                                 return root;
                             }), random);
-            SwarmLeaver leaver = new SwarmLeaver(tasks, request -> leave(calls, request),
+            SwarmLeaver leaver = new SwarmLeaver(tasks, request -> leave(calls, request), engine::problem,
                     Thread.currentThread()::interrupt, SwarmLeaver.HANDOVER_TIMEOUT);
             tasks.predecessors().setDepartedNodes(new FormerNodesFile(stateDirectory).read());
             engine.awaitFirstPoll(ENGINE_TIMEOUT);

@@ -1,5 +1,6 @@
 package dev.mure.agent;
 
+import com.google.common.collect.Comparators;
 import dev.mure.agent.AgentAdminServer.LeaveHandler;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.node.Deadline;
@@ -14,13 +15,16 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Makes this agent leave the swarm. Notifies a manager, waits for the handover, and then has the managers stop the
  * remaining tasks; the agent works as usual until no task is left, and only then exits. If no manager is reachable, the
- * agent stays unless forced, in which case it stops its tasks itself.
+ * agent stays unless forced, in which case it stops its tasks itself. Tasks that do not stop in time are reported, and
+ * left behind if forced.
  */
 final class SwarmLeaver implements LeaveHandler {
 
@@ -48,27 +52,39 @@ final class SwarmLeaver implements LeaveHandler {
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(7);
     /** Time without a response from any manager after which the agent stops its tasks itself, and leaves. */
     private static final Duration MANAGER_TIMEOUT = Duration.ofSeconds(10);
+    /** Time that a working engine gets beyond the tasks' own, even if the handover has used up the minute. */
+    private static final Duration STOP_MARGIN = Duration.ofSeconds(10);
     private static final Duration CONTAINER_REMOVAL_TIMEOUT = Duration.ofSeconds(20);
 
     private final TaskRegistry tasks;
     private final ManagerClient managers;
+    private final Supplier<String> engineProblem;
     private final Runnable endSession;
     private final AtomicBoolean started = new AtomicBoolean();
     private final CountDownLatch drained = new CountDownLatch(1);
     private final CountDownLatch left = new CountDownLatch(1);
     private final Duration handoverTimeout;
-    private volatile boolean forced;
+    private volatile boolean forceRequested;
+    private volatile boolean withoutManagers;
+    private volatile boolean abandonsTasks;
+    /** The reason why the node has not left in time; empty until then. */
+    private volatile String overdue = "";
+    /** The longest time that a task may need to stop. Accessed only by the thread that drains. */
+    private Duration longestStop = Duration.ZERO;
     private volatile List<String> warnings = List.of();
 
     /**
      * Creates a leaver that has not started leaving.
      *
+     * @param engineProblem returns an empty string while the engine responds
      * @param endSession called when the session is no longer needed
      */
-    SwarmLeaver(TaskRegistry tasks, ManagerClient managers, Runnable endSession, Duration handoverTimeout) {
+    SwarmLeaver(TaskRegistry tasks, ManagerClient managers, Supplier<String> engineProblem, Runnable endSession,
+            Duration handoverTimeout) {
         this.handoverTimeout = handoverTimeout;
         this.tasks = tasks;
         this.managers = managers;
+        this.engineProblem = engineProblem;
         this.endSession = endSession;
     }
 
@@ -82,13 +98,22 @@ final class SwarmLeaver implements LeaveHandler {
                 throw new IOException("could not notify any manager that this node is leaving: " + e.getMessage()
                         + ". Use `--force` to stop its tasks and leave anyway", e);
             }
-            forced = true;
+            withoutManagers = true;
             warnings = List.of("no manager could be notified, so this node's tasks stop without a handover; its"
                     + " volumes stay on the machine's disk");
         }
+        if (force) {
+            forceRequested = true;
+        }
+        // The caller learns at once that the leave has become overdue, but one that ignores it must not spin.
+        boolean returnsIfOverdue = !force && overdue.isEmpty();
         startLeaving();
-        boolean hasLeft = left.await(responseDeadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
-        return LeaveSwarmResponse.newBuilder().addAllWarnings(warnings).setInProgress(!hasLeft).build();
+        boolean hasLeft = false;
+        while (!hasLeft && !responseDeadline.isExpired() && (!returnsIfOverdue || overdue.isEmpty())) {
+            hasLeft = left.await(POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+        }
+        return LeaveSwarmResponse.newBuilder().addAllWarnings(warnings).setInProgress(!hasLeft)
+                .setOverdue(isDrained() ? "" : overdue).build();
     }
 
     private void notifyManagers() throws IOException, InterruptedException {
@@ -146,24 +171,27 @@ final class SwarmLeaver implements LeaveHandler {
 
     private void drain() {
         try {
-            if (forced) {
+            long startNanos = System.nanoTime();
+            if (withoutManagers) {
                 tasks.shutDown();
             } else {
                 awaitHandover();
             }
-            long lastContactNanos = System.nanoTime();
+            long stopNanos = System.nanoTime();
+            long lastContactNanos = stopNanos;
             while (!isDrained()) {
                 try {
                     LeaveClusterResponse response = managers.leave(LeaveClusterRequest.getDefaultInstance());
                     lastContactNanos = System.nanoTime();
+                    longestStop = Comparators.max(longestStop, Duration.ofMillis(response.getMaxStopMillis()));
                     if (response.getTasks() == 0 && !response.getManaged()) {
                         drained.countDown();
                     }
                 } catch (IOException e) {
                     boolean awaitingManagers =
-                            !forced && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
-                    if (!awaitingManagers && !forced) {
-                        forced = true;
+                            !withoutManagers && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
+                    if (!awaitingManagers && !withoutManagers) {
+                        withoutManagers = true;
                         tasks.shutDown();
                     }
                     if (!awaitingManagers && tasks.haveAllTerminated()) {
@@ -171,11 +199,37 @@ final class SwarmLeaver implements LeaveHandler {
                         drained.countDown();
                     }
                 }
+                if (!isDrained()) {
+                    checkDeadline(startNanos, stopNanos);
+                }
                 Thread.sleep(POLL_INTERVAL);
             }
             endSession.run();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void checkDeadline(long startNanos, long stopNanos) {
+        longestStop = Comparators.max(longestStop, tasks.longestStop());
+        long now = System.nanoTime();
+        String problem = engineProblem.get();
+        if (now - startNanos < longestStop.plus(handoverTimeout).toNanos()
+                || (problem.isEmpty() && now - stopNanos < longestStop.plus(STOP_MARGIN).toNanos())) {
+            return;
+        }
+        if (problem.isEmpty() && tasks.haveAllTerminated()) {
+            overdue = "the managers have not released this node";
+        } else {
+            overdue = "this node's tasks have not stopped: "
+                    + (problem.isEmpty() ? "the container engine does not end their containers" : problem);
+        }
+        if (forceRequested) {
+            String warning = overdue + "; leaving anyway, so containers may remain";
+            log.warn("{}", warning);
+            warnings = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
+            abandonsTasks = true;
+            drained.countDown();
         }
     }
 
@@ -188,7 +242,7 @@ final class SwarmLeaver implements LeaveHandler {
                     e.getMessage());
         }
         tasks.removeAll();
-        Deadline deadline = Deadline.after(CONTAINER_REMOVAL_TIMEOUT);
+        Deadline deadline = Deadline.after(abandonsTasks ? Duration.ZERO : CONTAINER_REMOVAL_TIMEOUT);
         while (!tasks.taskIdsWithContainer().isEmpty() && !deadline.isExpired()) {
             Thread.sleep(POLL_INTERVAL);
         }

@@ -10,6 +10,7 @@ import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.Handover;
 import dev.mure.v1.LeaveClusterResponse;
+import dev.mure.v1.LeaveSwarmResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,7 +31,7 @@ class SwarmLeaverTest {
         SwarmLeaver leaver = new SwarmLeaver(tasks, request -> {
             requests.add(request.getHandOver());
             return requests.size() <= pendingResponses ? PENDING : LeaveClusterResponse.getDefaultInstance();
-        }, () -> {}, timeout);
+        }, () -> "", () -> {}, timeout);
         leaver.startLeaving();
         await().until(leaver::isDrained);
     }
@@ -51,5 +52,33 @@ class SwarmLeaverTest {
     void doesNotWaitForAnOlderLeader() {
         leave(0, Duration.ofDays(1));
         assertThat(requests).containsExactly(true, false);
+    }
+
+    @Test
+    void tasksThatDoNotStopAreReportedAndLeftOnlyByForce() throws Exception {
+        SwarmLeaver leaver = new SwarmLeaver(tasks, _ -> LeaveClusterResponse.newBuilder().setTasks(1).build(),
+                () -> "the engine is down", () -> {}, Duration.ZERO);
+
+        assertThat(leaver.leave(false).getOverdue())
+                .isEqualTo("this node's tasks have not stopped: the engine is down");
+        assertThat(leaver.isDrained()).isFalse();
+
+        leaver.markLeft();
+        await().until(() -> leaver.leave(true).getWarningsList().toString().contains("containers may remain"));
+        await().until(leaver::isDrained);
+    }
+
+    @Test
+    void waitsForTheTimeThatTheManagersAllowTheSlowestTask() throws Exception {
+        SwarmLeaver leaver = new SwarmLeaver(tasks, request -> {
+            requests.add(request.getHandOver());
+            return LeaveClusterResponse.newBuilder().setTasks(1).setMaxStopMillis(3_600_000).build();
+        }, () -> "the engine is down", () -> {}, Duration.ZERO);
+        leaver.markLeft();
+
+        LeaveSwarmResponse _ = leaver.leave(true);
+        await().until(() -> requests.size() > 5);
+
+        assertThat(leaver.isDrained()).isFalse();
     }
 }

@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.ContainerSpec;
@@ -22,6 +23,8 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.RunCommand;
 import dev.mure.v1.RunningTask;
 import dev.mure.v1.TaskState;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -260,6 +263,14 @@ public final class TaskRegistry implements AutoCloseable {
             }
         }
         return false;
+    }
+
+    /** Returns the longest time that a task may need to drain and stop. Does not block. */
+    public Duration longestStop() {
+        return tasks.values().stream().filter(task -> !task.hasTerminated()).map(TaskController::assignment)
+                .map(assignment -> ProtoTime.toDuration(assignment.getDrainPeriod())
+                        .plus(TaskStopper.gracePeriod(assignment, settings.defaultGrace())))
+                .max(Comparator.naturalOrder()).orElse(Duration.ZERO);
     }
 
     /** Returns true if all tasks have terminated. */

@@ -220,7 +220,11 @@ final class TaskStopper {
     }
 
     private Duration gracePeriod() {
-        var spec = task.assignment().getSpec().getContainer();
+        return gracePeriod(task.assignment(), defaultGrace);
+    }
+
+    static Duration gracePeriod(Assignment assignment, Duration defaultGrace) {
+        var spec = assignment.getSpec().getContainer();
         return spec.hasStopGracePeriod() ? ProtoTime.toDuration(spec.getStopGracePeriod()) : defaultGrace;
     }
 

@@ -27,7 +27,8 @@ public final class ExitCode {
                     + " task started within that time, or the missing tasks will not be restarted. For a job:"
                     + " its run failed or timed out. For a drain with --wait: no task left the node or was stopping within that time."
                     + " For --availability active with --wait: no further part of the node came back within that time."
-                    + " For 'domain move': the service did not become ready for the domain.");
+                    + " For 'domain move': the service did not become ready for the domain."
+                    + " For 'swarm leave': the node's tasks did not stop in time.");
     public static final ExitCode BUG = new ExitCode(70, "An internal error: a bug in Mure.");
     public static final ExitCode WRONG_USAGE = new ExitCode(125,
             "Usage error: an unknown command or flag, or a malformed value. Nothing was sent.");

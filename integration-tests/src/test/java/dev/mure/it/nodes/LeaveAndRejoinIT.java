@@ -14,6 +14,7 @@ import dev.mure.v1.Task;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -66,5 +67,29 @@ class LeaveAndRejoinIT {
         assertThat(mure.run("volume", "ls", "--format", "{{.Name}} {{.Node}} {{.Users}}").succeeded())
                 .isEqualTo("data a1 db.1\n");
         assertThat(file).hasContent("kept");
+    }
+
+    @Test
+    void aCrashedEngineEndsTheCommandAndForceLeavesItsContainers() {
+        MureCli mure = cluster.cli();
+        mure.type("mure service create --name web --constraint node.hostname==a1 --stop-grace-period 1s"
+                + " --update-monitor 1s redis:3.0.6 /usr/bin/redis-server --port 0 --unixsocket /socket").succeeded();
+        MureCli local = cluster.cli(cluster.agentHost("a1"));
+        FIRST.get().kill();
+        try {
+            CliResult leave = local.start("swarm", "leave").await(Duration.ofMinutes(2));
+
+            assertThat(leave.exitCode()).as(leave.toString()).isEqualTo(13);
+            assertThat(leave.err()).contains("the container engine is unhealthy", "'mure swarm leave --force'");
+            assertThat(mure.run("explain", "a1").succeeded()).contains("systemctl start docker");
+
+            CliResult forced = local.run("swarm", "leave", "--force");
+
+            assertThat(forced.succeeded()).isEqualTo("Node left the swarm.\n");
+            assertThat(forced.err()).contains("containers may remain");
+            assertThat(cluster.agent("a1").awaitExit()).isZero();
+        } finally {
+            FIRST.get().restart();
+        }
     }
 }

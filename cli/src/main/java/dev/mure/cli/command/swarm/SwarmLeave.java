@@ -49,13 +49,14 @@ final class SwarmLeave implements Command {
         return FlagSpecs.command("[OPTIONS]", "Make this node leave the swarm.", "",
                 "A manager transfers leadership, gives up its vote and exits. Refused if it is the last manager, or"
                         + " if too few others are reachable. An agent hands its tasks over for up to a minute, stops the"
-                        + " rest and exits; the node is listed as down until 'mure node rm'. Data that only this node"
+                        + " rest and exits. The command gives up with exit code 13 a minute after the slowest task should have"
+                        + " stopped. The node is listed as down until 'mure node rm'. Data that only this node"
                         + " has is named in a warning. The data directory no longer belongs to a cluster. The services"
                         + " that 'mure swarm init' or 'join' started are stopped.",
                 "", "With --host, MURE_HOST or a context, the manager at that address leaves, not this host. On a"
                         + " terminal, you are asked first, even with --force. The command then does not wait for the"
                         + " node's tasks.")
-                .flag("-f", "--force", "Leave even if it would be refused.")
+                .flag("-f", "--force", "Leave even if it would be refused, or if the tasks do not stop in time.")
                 .build();
     }
 
@@ -122,6 +123,11 @@ final class SwarmLeave implements Command {
                 LeaveSwarmResponse response = call(agent, request);
                 invocation.warn(response.getWarningsList().stream().filter(printed::add).toList());
                 waiting = response.getInProgress();
+                if (waiting && !response.getOverdue().isEmpty() && !request.getForce()) {
+                    throw new CommandException(ExitCode.TIMED_OUT,
+                            response.getOverdue() + ". The node leaves once that is"
+                                    + " fixed; 'mure swarm leave --force' leaves now, but containers may remain");
+                }
             } while (waiting);
         } catch (CommandException e) {
             if (!isConnectionLoss(e)) {

@@ -147,6 +147,19 @@ class SwarmLeaveTest extends TestWithManager {
         assertThat(runLocally("swarm", "leave").exitCode()).isEqualTo(gone ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN);
     }
 
+    @ParameterizedTest
+    @CsvSource({"--force=false, 13", "--force, 0"})
+    void anOverdueLeaveEndsTheCommandUnlessItIsForced(String flag, int exitCode) throws IOException {
+        stubManagerM2();
+        restartAgent().respond("LeaveSwarm", IN_PROGRESS.toBuilder().setOverdue("the engine is down").build())
+                .respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
+
+        CliRun run = runLocally("swarm", "leave", flag);
+
+        assertThat(run.exitCode()).isEqualTo(exitCode == 0 ? ExitCode.OK : ExitCode.TIMED_OUT);
+        assertThat(run.err().contains("the engine is down")).isEqualTo(exitCode != 0);
+    }
+
     private StubHttpManager restartAgent() throws IOException {
         agent.close();
         Files.deleteIfExists(directory.resolve(DataDirectory.AGENT_SOCKET));

@@ -2,6 +2,7 @@ package dev.mure.manager.api.enrolment;
 
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.planning.task.Handovers;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
@@ -16,6 +17,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.SetNodeState;
+import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,8 +37,8 @@ public record LeaveCluster(String nodeId, LeaveClusterRequest request) implement
             return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
         }
         Node node = existing.get();
-        int activeTasks =
-                (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).count();
+        List<Task> activeTasks =
+                pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).toList();
         List<Mutation> mutations = new ArrayList<>();
         if (request.getEnded() && !node.hasSession() && !node.hasManager()) {
             mutations.addAll(NodeRemoval.of(pending, node, false));
@@ -44,11 +46,13 @@ public record LeaveCluster(String nodeId, LeaveClusterRequest request) implement
             mutations.addAll(start(pending, node));
         } else if (!node.getLeaving() || node.getAvailability() != Node.Availability.DRAIN) {
             mutations.add(Mutation.newBuilder().setLeaveNode(nodeId).build());
-        } else if (request.getEnded() && activeTasks == 0 && !node.hasManager()) {
+        } else if (request.getEnded() && activeTasks.isEmpty() && !node.hasManager()) {
             markDown(node, mutations);
         }
         LeaveClusterResponse.Builder response =
-                LeaveClusterResponse.newBuilder().setTasks(activeTasks).setManaged(node.hasManager());
+                LeaveClusterResponse.newBuilder().setTasks(activeTasks.size()).setManaged(node.hasManager())
+                        .setMaxStopMillis(activeTasks.stream().mapToLong(task -> TaskStop.maxMillis(pending, task))
+                                .max().orElse(0));
         if (request.getHandOver()) {
             response.setHandover(Handovers.of(pending, node)).addAllWarnings(StrandedData.warnings(pending, nodeId));
         }

@@ -91,7 +91,7 @@ final class NodeCauses {
                         .toList()
                 : List.of();
         if (!remaining.isEmpty()) {
-            causes.add(draining(remaining));
+            causes.add(draining(node, remaining));
         }
         if (node.getState() == NodeState.NODE_STATE_READY && MeshNodes.isMember(node)) {
             for (MachineRange route : node.getDescription().getNetworks().getRangesList()) {
@@ -223,8 +223,13 @@ final class NodeCauses {
     }
 
     /** A drained node still has tasks. */
-    private Cause draining(List<RemainingTask> tasks) {
-        List<Cause> blockers = tasks.stream().flatMap(task -> task.blockedBy().stream()).toList();
+    private Cause draining(Node node, List<RemainingTask> tasks) {
+        List<Cause> blockers = new ArrayList<>();
+        if (node.getState() == NodeState.NODE_STATE_READY && !node.getMessage().isEmpty()) {
+            blockers.add(new UnavailableNodes(state, nowMillis).cause(node,
+                    new NodeUnavailability(NodeUnavailability.Kind.ENGINE, node.getMessage())));
+        }
+        tasks.forEach(task -> task.blockedBy().ifPresent(blockers::add));
         boolean onlyNotes = blockers.stream().allMatch(blocker -> blocker.urgency() == Urgency.URGENCY_NOTE);
         return new Cause(ProblemKind.NODE_DRAINING, onlyNotes ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS,
                 "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there",

@@ -117,6 +117,15 @@ groups:
           summary: "Service {{ $labels.service }} has no running task"
           description: "'mure explain {{ $labels.service }}' shows the cause."
 
+      # The service runs again, so this ends by itself.
+      - alert: MureRolledBack
+        expr: time() - max by (cluster, service) (mure_service_rollback_timestamp_seconds and on (cluster, instance) mure_ready == 1) < 1800
+        labels:
+          severity: warning
+        annotations:
+          summary: "A release of service {{ $labels.service }} failed, and was rolled back"
+          description: "'mure explain' shows the cause."
+
       - alert: MureDomainFailing
         expr: max by (cluster, service) (mure_service_domain_failing and on (cluster, instance) mure_ready == 1) > 0
         for: 2m

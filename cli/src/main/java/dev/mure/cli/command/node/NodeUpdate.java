@@ -103,11 +103,12 @@ final class NodeUpdate implements Command {
             request.setAgentId(agent);
         }
         RemovalWarnings warnings = removalWarnings(invocation, node);
+        RemainingData remainingData = new RemainingData(invocation, node);
         if (flags.isSet("--plan")) {
             PlanNodeUpdateResponse plan = plan(invocation, request.build());
             if (flags.isSet("--move-volumes")) {
                 plan = new NodeVolumes(invocation, idOf(invocation, node)).printPlans(plan);
-                new RemainingData(invocation, node).printPlan();
+                remainingData.printPlan();
             }
             warnings.print(invocation);
             invocation.warn(plan.getRisksList());
@@ -133,7 +134,7 @@ final class NodeUpdate implements Command {
             RoleChange.warnIfNoManagerJoins(invocation, node, id);
         }
         if (flags.isSet("--move-volumes")) {
-            new RemainingData(invocation, node).startMoving();
+            remainingData.startMoving();
         }
         if (awaitsActivation) {
             new ActivationFollower(invocation, node).awaitReady(response);
@@ -142,7 +143,7 @@ final class NodeUpdate implements Command {
             new DrainFollower(invocation, node, id, tasks).awaitEmpty();
         }
         if (flags.isSet("--move-volumes")) {
-            new RemainingData(invocation, node).awaitMoved();
+            remainingData.awaitMoved();
         }
         return ExitCode.OK;
     }

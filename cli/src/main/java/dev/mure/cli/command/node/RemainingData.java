@@ -11,7 +11,9 @@ import dev.mure.v1.MoveBackupsResponse;
 import dev.mure.v1.SoleCopy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Handles what {@code --move-volumes} leaves after the volumes: moves backups, awaits images, and warns of the rest. */
 final class RemainingData {
@@ -21,6 +23,7 @@ final class RemainingData {
 
     private final Invocation invocation;
     private final String node;
+    private final Set<String> printedWarnings = new HashSet<>();
 
     RemainingData(Invocation invocation, String node) {
         this.invocation = invocation;
@@ -42,7 +45,7 @@ final class RemainingData {
     /** Starts moving the backups off the drained node. If that is refused, they are among the data that stays. */
     void startMoving() {
         try {
-            invocation.warn(invocation.client().call(
+            warnOnce(invocation.client().call(
                     MoveBackupsRequest.newBuilder().setRequest(invocation.newRequestId(0)).setNode(node).build(),
                     MoveBackupsResponse.getDefaultInstance()).getWarningsList());
         } catch (ControlApiException e) {
@@ -81,8 +84,11 @@ final class RemainingData {
 
     private List<SoleCopy> list() {
         try {
-            return invocation.client().poll(ListSoleCopiesRequest.newBuilder().setNode(node).build(),
-                    ListSoleCopiesResponse.getDefaultInstance()).getCopiesList();
+            ListSoleCopiesResponse response = invocation.client().poll(
+                    ListSoleCopiesRequest.newBuilder().setNode(node).build(),
+                    ListSoleCopiesResponse.getDefaultInstance());
+            warnOnce(response.getWarningsList());
+            return response.getCopiesList();
         } catch (ControlApiException e) {
             if (e.code() != Code.UNIMPLEMENTED) {
                 throw e;
@@ -90,6 +96,10 @@ final class RemainingData {
             invocation.warn(List.of("the manager is too old to tell what exists only on " + node));
             return List.of();
         }
+    }
+
+    private void warnOnce(List<String> warnings) {
+        invocation.warn(warnings.stream().filter(printedWarnings::add).toList());
     }
 
     private void warn(String verb, List<SoleCopy> copies) {

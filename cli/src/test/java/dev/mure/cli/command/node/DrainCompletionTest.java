@@ -21,6 +21,8 @@ import dev.mure.v1.UpdateNodeResponse;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a drain waits for besides the node's own tasks. */
 class DrainCompletionTest extends TestWithManager {
@@ -108,6 +110,15 @@ class DrainCompletionTest extends TestWithManager {
         assertThat(run.out()).startsWith("the backups of volume a: would move to another node\n");
         assertThat(run.err()).hasLineCount(1).endsWith("h1 would still be needed for directory /srv: copy it\n");
         assertThat(manager.bodies("MoveBackups")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--move-volumes", "--move-volumes --plan"})
+    void warnsOnceOfBackupsThatJoinTheirVolume(String flags) {
+        manager.respond("MoveBackups", MoveBackupsResponse.newBuilder().addWarnings("both on h2").build());
+        manager.respond("ListSoleCopies", ListSoleCopiesResponse.newBuilder().addWarnings("both on h2").build());
+
+        assertThat(drain(flags).err()).isEqualTo("mure: both on h2\n");
     }
 
     @Test

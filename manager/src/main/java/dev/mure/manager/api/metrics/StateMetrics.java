@@ -22,6 +22,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeMove;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -80,6 +82,10 @@ public final class StateMetrics {
                 callback -> collectFailures(state.get(), FailureHistory::getOutOfMemoryCount, callback));
         metrics.gauges("mure_service_domain_failing", "1 while many requests to a service's domains fail, else 0.",
                 "service", callback -> collectFailingDomains(state.get(), callback));
+        metrics.gauges("mure_service_rollback_timestamp_seconds",
+                "When a service's latest update or deployment was rolled back because it failed, Unix time; else 0.",
+                "service",
+                callback -> collectRollbacks(state.get(), callback));
         metrics.gauges("mure_job_last_run_failed", "1 if the last finished run of a scheduled job failed, else 0.",
                 "service", callback -> collectLastResults(state.get(), callback));
         metrics.gauges("mure_job_next_run_timestamp_seconds", "When a scheduled job is due next, Unix time.",
@@ -181,6 +187,26 @@ public final class StateMetrics {
                 callback.call(FailingRevisions.of(state, service).isEmpty() ? 0 : 1, service.getName());
             }
         }
+    }
+
+    private static void collectRollbacks(ClusterState state, GaugeWithCallback.Callback callback) {
+        Map<String, Long> times = new TreeMap<>();
+        for (Service service : state.services()) {
+            Rollout rollout = state.rollout(service.getId()).orElseGet(Rollout::getDefaultInstance);
+            boolean rolledBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
+                    && rollout.hasFailure() && !rollout.getAcknowledged();
+            if (!service.getRemoved() && !service.hasOneOff()) {
+                times.put(service.getName(), rolledBack ? rollout.getCompletedAt().getSeconds() : 0);
+            }
+        }
+        for (NamedObject stack : state.objects(NamedObject.KindCase.STACK)) {
+            StackRollout rollout = stack.getStack().getRollout();
+            if (rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
+                    && !rollout.getFailedService().isEmpty()) {
+                times.merge(rollout.getFailedService(), rollout.getEndedAt().getSeconds(), Math::max);
+            }
+        }
+        times.forEach((name, seconds) -> callback.call((double) seconds, name));
     }
 
     private static void collectLastResults(ClusterState state, GaugeWithCallback.Callback callback) {

@@ -28,6 +28,7 @@ public record MoveBackups(String node) implements Decision<MoveBackupsResponse> 
                     "node " + source.getName() + " is not drained, so it would get further backups");
         }
         MoveBackupsResponse.Builder response = MoveBackupsResponse.newBuilder();
+        response.addAllWarnings(BackupMoves.findJoiningTheirVolumes(pending, source).values());
         List<Mutation> mutations = new ArrayList<>();
         for (NamedObject record : BackupRecords.all(pending)) {
             VolumeBackups.Builder backups = record.getVolumeBackups().toBuilder();

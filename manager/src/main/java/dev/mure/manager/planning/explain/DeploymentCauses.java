@@ -42,11 +42,19 @@ final class DeploymentCauses {
                                     "mure stack rollback " + stack))));
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> failed.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(new Cause(ProblemKind.DEPLOYMENT_ROLLED_BACK, Urgency.URGENCY_WAITS,
+                    : Optional.of(new Cause(ProblemKind.DEPLOYMENT_ROLLED_BACK,
+                            hasRecovered(state, rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS,
                             "was rolled back" + message,
                             () -> deployAgain(new FailedDeployment(state, stack, rollout), failed)));
             default -> Optional.empty();
         };
+    }
+
+    /** True if the rollback has finished, and all tasks run. */
+    static boolean hasRecovered(ClusterState state, StackRollout rollout) {
+        return rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && rollout.getStepsList().stream()
+                .flatMap(step -> state.serviceByName(step.getServiceName()).stream())
+                .allMatch(service -> SlotCauses.areAllServing(state, service));
     }
 
     private static Cause running(String stack, String summary) {

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.VolumeSurvey;
@@ -148,8 +149,8 @@ public final class Explanations {
         }
         if (node.getAvailability() == Node.Availability.DRAIN) {
             findings.addAll(findSlowStops(node));
-            SoleCopyCauses.of(state, node).ifPresent(cause -> findings.add(Finding.of(node, cause)));
         }
+        SoleCopyCauses.of(state, node).forEach(cause -> findings.add(Finding.of(node, cause)));
         state.tasksOnNode(node.getId())
                 .stream()
                 .filter(TaskStates::isDesired)
@@ -186,7 +187,15 @@ public final class Explanations {
         return findings.stream()
                 .filter(finding -> finding.cause().problem() != ProblemKind.VOLUME_SPLIT
                         || splits.add(finding.cause().summary()))
+                .map(finding -> isCauseOfFinishedRollback(finding) ? finding.asNote() : finding)
                 .sorted(Comparator.comparing(Finding::urgency)).map(finding -> finding.render(state)).toList();
+    }
+
+    private boolean isCauseOfFinishedRollback(Finding finding) {
+        Optional<Service> job = state.service(state.task(finding.id()).map(Task::getServiceId).orElse(finding.id()));
+        Optional<Timestamp> since = finding.cause().since();
+        return job.isPresent() && since.isPresent() && FailedDeployment.rollbackCausedBy(state, job.get(), since.get())
+                .filter(rollback -> DeploymentCauses.hasRecovered(state, rollback)).isPresent();
     }
 
     private List<Finding> findClusterWide() {

@@ -1,17 +1,29 @@
 package dev.mure.manager.planning.explain;
 
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;
 import java.util.List;
 import java.util.Optional;
 
 /** Derives, from the revisions that it left, how a stack's latest deployment was requested. */
 public record FailedDeployment(ClusterState state, String stack, StackRollout rollout) {
+
+    /** Returns the rollback that a job's failure at the given time has caused. The job stays failed afterwards. */
+    public static Optional<StackRollout> rollbackCausedBy(ClusterState state, Service job, Timestamp failedAt) {
+        return StackLabel.stackOf(job.getLabelsList()).filter(_ -> job.hasJob() && !job.hasSchedule())
+                .flatMap(name -> state.objectNamed(KindCase.STACK, name)).map(stack -> stack.getStack().getRollout())
+                .filter(rollout -> StackStates.isRollback(rollout) && rollout.getFailedService().equals(job.getName())
+                        && (!rollout.hasEndedAt() || Timestamps.compare(failedAt, rollout.getEndedAt()) <= 0));
+    }
 
     /** Returns the deployment's {@code --message}; empty if it had none, or none of its revisions is left. */
     public Optional<String> message() {

@@ -37,6 +37,10 @@ record Finding(Subject subject, String id, String name, Cause cause, Urgency urg
         return new Finding(Subject.SERVICE, service.getId(), service.getName(), cause);
     }
 
+    Finding asNote() {
+        return new Finding(subject, id, name, cause, Urgency.URGENCY_NOTE, others);
+    }
+
     Explanation render(ClusterState state) {
         Explanation.Builder explanation = cause.describe();
         if (explanation.getKey().isEmpty()) {

@@ -28,7 +28,10 @@ record RolloutCauses(ClusterState state, long nowMillis) {
                                 : List.of("failed on " + failure.getNodeName()))
                 .setSince(RolloutStates.pausedAt(rollout)
                         .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt)))
-                .setCovered(slotCause -> slotCause.isRetriedFailure() && slotCause.error().equals(failure.getError())));
+                // A note must not hide a crash loop of the restored revision.
+                .setCovered(
+                        slotCause -> (cause.urgency() != Urgency.URGENCY_NOTE || RolloutStates.isInProgress(rollout))
+                                && slotCause.isRetriedFailure() && slotCause.error().equals(failure.getError())));
     }
 
     private Optional<Cause> classify(Service service, Rollout rollout) {
@@ -50,7 +53,9 @@ record RolloutCauses(ClusterState state, long nowMillis) {
         String summary = "rolled back to revision " + rollout.getToRevision() + ": "
                 + (Verdicts.isVerdict(failure) ? "" : "revision " + rollout.getFromRevision() + " failed: ")
                 + failure.getError();
-        Urgency urgency = RolloutStates.isInProgress(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
+        Urgency urgency = RolloutStates.isInProgress(rollout) || SlotCauses.areAllServing(state, service)
+                ? Urgency.URGENCY_NOTE
+                : Urgency.URGENCY_WAITS;
         return new Cause(ProblemKind.ROLLED_BACK, urgency, summary,
                 () -> OutdatedFiles.adviceAfterRollback(state, service)
                         .or(() -> DeploymentCauses.adviceAfterRollback(state, service))

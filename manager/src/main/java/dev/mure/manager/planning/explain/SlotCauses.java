@@ -9,6 +9,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Node;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.Urgency;
@@ -176,5 +177,11 @@ final class SlotCauses {
     /** True if an old task still serves, so that nothing is broken while the slot's new task waits. */
     static boolean isServing(ClusterState state, Slot slot) {
         return slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+    }
+
+    /** True if every slot that is meant to run a task does. */
+    static boolean areAllServing(ClusterState state, Service service) {
+        return service.hasJob() || Slot.existingOf(state, service.getId()).stream()
+                .allMatch(slot -> slot.desiredTasks().isEmpty() || isServing(state, slot));
     }
 }

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.node.HeldNodes;
+import dev.mure.manager.planning.storage.BackupMoves;
 import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -8,24 +9,33 @@ import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Node;
 import dev.mure.v1.SoleCopy;
 import dev.mure.v1.Urgency;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Reports the data that would be lost with a drained machine. Only the explanation of that node includes it, because a
- * node that is drained for a reboot is no problem of the cluster.
+ * Reports the data that would be lost with a machine, as a problem if the node is drained. Only the explanation of that
+ * node includes it, because a node that is drained for a reboot is no problem of the cluster.
  */
 final class SoleCopyCauses {
+
     private SoleCopyCauses() {}
 
-    static Optional<Cause> of(ClusterState state, Node node) {
+    static List<Cause> of(ClusterState state, Node node) {
+        boolean drained = node.getAvailability() == Node.Availability.DRAIN;
+        Urgency urgency = drained ? Urgency.URGENCY_WAITS : Urgency.URGENCY_NOTE;
+        List<Cause> causes = new ArrayList<>();
         List<SoleCopy> copies = SoleCopies.on(state, node.getId());
-        if (copies.isEmpty()) {
-            return Optional.empty();
+        if (!copies.isEmpty()) {
+            causes.add(new Cause(ProblemKind.DATA_ONLY_HERE, urgency,
+                    (drained ? "drained, but " : "") + "some data exists only there", () -> advice(state, node, copies))
+                    .addDetails(() -> copies.stream().map(SoleCopyCauses::describe).toList()));
         }
-        return Optional.of(new Cause(ProblemKind.DATA_ONLY_HERE, Urgency.URGENCY_WAITS,
-                "drained, but some data exists only there", () -> advice(state, node, copies))
-                .addDetails(() -> copies.stream().map(SoleCopyCauses::describe).toList()));
+        BackupMoves.findJoiningTheirVolumes(state, node).forEach((volume, warning) -> causes.add(new Cause(
+                ProblemKind.BACKUPS_BESIDE_VOLUME, urgency, warning,
+                () -> new Advice("add a node or make " + node.getName() + " active again, then take a backup",
+                        "mure volume backup " + ShellQuoting.quote(volume)))));
+        return causes;
     }
 
     private static String describe(SoleCopy copy) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.notifications;
 
 import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.explain.FailedDeployment;
 import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.manager.planning.explain.ProblemKind;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
@@ -172,11 +173,7 @@ final class CurrentProblems {
 
     /** A failed migration stays failed after its stack was rolled back, and the rollback's message names it. */
     private boolean isFailedJobOfRollback(Explanation finding) {
-        return state.service(finding.getId()).filter(job -> job.hasJob() && !job.hasSchedule())
-                .flatMap(job -> RollbackNotices.deploymentOf(state, job))
-                .filter(deployment -> deployment.getFailedService().equals(finding.getName())
-                        && (!deployment.hasEndedAt()
-                                || Timestamps.compare(finding.getSince(), deployment.getEndedAt()) <= 0))
-                .isPresent();
+        return state.service(finding.getId())
+                .flatMap(job -> FailedDeployment.rollbackCausedBy(state, job, finding.getSince())).isPresent();
     }
 }

@@ -28,7 +28,7 @@ final class RollbackNotices {
     }
 
     /** Returns the latest deployment of a service's stack, if it is being rolled back, or was. */
-    static Optional<StackRollout> deploymentOf(ClusterState state, Service service) {
+    private static Optional<StackRollout> deploymentOf(ClusterState state, Service service) {
         return StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(KindCase.STACK, name))
                 .map(stack -> stack.getStack().getRollout()).filter(RollbackNotices::isRollback);
     }
@@ -81,7 +81,7 @@ final class RollbackNotices {
     static Explanation ofService(Event event, Map<String, String> attributes, List<Explanation> findings) {
         for (Explanation finding : findings) {
             if (finding.getId().equals(event.getId()) && finding.getCause().equals(ProblemKind.ROLLED_BACK.code())) {
-                return finding;
+                return finding.toBuilder().setUrgency(Urgency.URGENCY_WAITS).build();
             }
         }
         String name = attributes.getOrDefault("name", "");

@@ -6,6 +6,7 @@ import dev.mure.manager.state.store.IdSource;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupMove;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeBackupsOrBuilder;
@@ -14,7 +15,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -121,11 +124,7 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
     /** Chooses the next target, or ends the move if there is none. */
     private void start(BackupLocation.Builder location, Node source, IdSource ids) {
         BackupMove.Builder move = location.getMoveBuilder();
-        Optional<Node> named = BackupNodes.named(state, backups.getPolicy().getNode());
-        Optional<Node> target = targets(state, source).stream()
-                .filter(node -> !move.getFailedNodeIdsList().contains(node.getId()))
-                .min(Comparator.comparing((Node node) -> !named.equals(Optional.of(node))).thenComparing(
-                        BackupNodes.preference(state, volume, backups, BackupRecords.holderId(state, volume))));
+        Optional<Node> target = nextTarget(source, move.getFailedNodeIdsList());
         Optional<String> problem = findProblem(state, source);
         if (problem.isPresent() || target.isEmpty() || move.getFailedNodeIdsCount() >= MAX_TARGETS) {
             location.setMoveError(problem.orElse(move.getError())).clearMove();
@@ -133,6 +132,46 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
             move.setOperationId(ids.next()).setTargetNodeId(target.get().getId())
                     .setDeadlineClockMillis(nowMillis + TIMEOUT.toMillis());
         }
+    }
+
+    private Optional<Node> nextTarget(Node source, List<String> failedNodeIds) {
+        Optional<Node> named = BackupNodes.named(state, backups.getPolicy().getNode());
+        return targets(state, source).stream().filter(node -> !failedNodeIds.contains(node.getId()))
+                .min(Comparator.comparing((Node node) -> !named.equals(Optional.of(node))).thenComparing(
+                        BackupNodes.preference(state, volume, backups, BackupRecords.holderId(state, volume))));
+    }
+
+    /** Returns a warning, by volume, if moving the node's backups leaves or has left none outside the volume's node. */
+    public static Map<String, String> findJoiningTheirVolumes(ClusterState state, Node source) {
+        Map<String, String> warnings = new TreeMap<>();
+        for (NamedObject record : BackupRecords.all(state)) {
+            String volume = record.getName();
+            String holderId = BackupRecords.holderId(state, volume);
+            if (new BackupMoves(state, volume, record.getVolumeBackups().toBuilder(), 0).allEndOn(holderId, source)) {
+                warnings.put(volume,
+                        "without " + source.getName() + ", the backups of volume " + volume + " are all on "
+                                + VolumeMoves.nodeName(state, holderId)
+                                + ", the volume's own node, and would be lost with it");
+            }
+        }
+        return warnings;
+    }
+
+    private boolean allEndOn(String holderId, Node source) {
+        boolean fromSource = false;
+        for (BackupLocation location : backups.getLocationsList()) {
+            if (BackupPolicies.hasSnapshots(location)) {
+                boolean leaves = location.getNodeId().equals(source.getId());
+                Optional<String> endsOn = leaves
+                        ? nextTarget(source, location.getMove().getFailedNodeIdsList()).map(Node::getId)
+                        : Optional.of(location.getNodeId());
+                if (holderId.isEmpty() || !endsOn.equals(Optional.of(holderId))) {
+                    return false;
+                }
+                fromSource |= leaves || location.getMovedFromNodeId().equals(source.getId());
+            }
+        }
+        return fromSource;
     }
 
     private void supervise(BackupMove.Builder move, Node source) {
@@ -179,7 +218,8 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
         if (backups.getNodeId().equals(location.getNodeId())) {
             backups.setNodeId(move.getTargetNodeId());
         }
-        location.clearMove().setNodeId(move.getTargetNodeId()).setRepositoryNumber(result.getRepositoryNumber());
+        location.clearMove().setMovedFromNodeId(location.getNodeId()).setNodeId(move.getTargetNodeId())
+                .setRepositoryNumber(result.getRepositoryNumber());
         if (location.hasNewest()) {
             location.getNewestBuilder().setRepositoryNumber(result.getRepositoryNumber());
         }

@@ -76,10 +76,39 @@ class NodeRetirementTest extends BackupFixture {
     }
 
     private List<Explanation> problemsOf(String node) {
+        return findingsOf(node).stream().filter(found -> found.getUrgency() != Urgency.URGENCY_NOTE).toList();
+    }
+
+    private List<Explanation> findingsOf(String node) {
         return new Explanations(stack.state(), cluster.now(),
                 new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(), Optional.empty()))
-                .of(stack.state().node(node).orElseThrow()).stream()
-                .filter(found -> found.getUrgency() != Urgency.URGENCY_NOTE).toList();
+                .of(stack.state().node(node).orElseThrow());
+    }
+
+    @Test
+    void anActiveNodeHasANoteOnItsData() {
+        assertThat(findingsOf("n1")).singleElement().returns(Urgency.URGENCY_NOTE, Explanation::getUrgency)
+                .returns("some data exists only there", Explanation::getSummary)
+                .returns(List.of("volume data"), Explanation::getDetailsList);
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void backupsThatJoinTheirVolumeFailTheCheckOfTheDrainedNodeUntilThereIsAnother() throws Exception {
+        set(policy(""));
+        String warning =
+                "without n2, the backups of volume data are all on n1, the volume's own node, and would be lost with it";
+        assertThat(retire("n2")).containsExactly(warning);
+
+        finishCopy("n1");
+
+        assertThat(problemsOf("n2")).singleElement().returns(warning, Explanation::getSummary)
+                .returns("mure volume backup data", Explanation::getCommand);
+        report("n2", VolumeResult.newBuilder());
+        join("n3");
+        backUp();
+        save("n3", "");
+        assertThat(problemsOf("n2")).isEmpty();
     }
 
     @Test
@@ -188,6 +217,7 @@ class NodeRetirementTest extends BackupFixture {
     @Test
     void warnsOfAPolicyThatNamesTheNode() throws Exception {
         set(policy("@monthly").toBuilder().setNode("n2").build());
+        join("n3");
         assertThat(retire("n2")).containsExactly("further backups of volume data need n2: change its --backup-node");
     }
 

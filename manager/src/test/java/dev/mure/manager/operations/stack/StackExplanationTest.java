@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.mure.client.outcome.ProblemRule;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.SubjectLookup;
@@ -120,6 +121,37 @@ class StackExplanationTest {
         shop.service("web", "web:1", rollsBack).deploySuccessfully();
 
         assertThat(explain("shop")).isEmpty();
+    }
+
+    @Test
+    void aFinishedRollbackIsANoteWhileAllTasksRun() throws Exception {
+        UnaryOperator<ServiceSpec.Builder> rollsBack =
+                spec -> spec.setUpdate(UpdateConfig.newBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
+        shop.service("web", "web:1", rollsBack).deploySuccessfully();
+        shop.service("web", "crash:2", rollsBack).deploy();
+        shop.runToEnd();
+
+        assertThat(explain("shop")).hasSize(2).noneMatch(ProblemRule::isProblem);
+
+        shop.cluster.nodeDown("n1").nodeDown("n2");
+        assertThat(explain("shop")).filteredOn(ProblemRule::isProblem).extracting(Explanation::getCause)
+                .contains("deployment-rolled-back", "rolled-back");
+    }
+
+    @Test
+    void theJobThatCausedARollbackIsANoteUntilItFailsAgain() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully();
+        shop.service("migrate", "crash:1", StackScenario.job()).deploy();
+        shop.runToEnd();
+        shop.advance(60);
+
+        assertThat(explain("shop")).hasSize(2).noneMatch(ProblemRule::isProblem);
+
+        shop.updateManually("migrate", spec -> {
+            spec.getTaskBuilder().setForceUpdate(1);
+            return spec;
+        }).advance(60);
+        assertThat(explain("shop_migrate")).anyMatch(ProblemRule::isProblem);
     }
 
     @Test

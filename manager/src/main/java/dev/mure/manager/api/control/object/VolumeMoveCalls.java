@@ -13,6 +13,7 @@ import dev.mure.manager.operations.object.MoveBackups;
 import dev.mure.manager.operations.object.MoveStart;
 import dev.mure.manager.operations.object.MoveVolume;
 import dev.mure.manager.operations.object.VolumeViews;
+import dev.mure.manager.planning.storage.BackupMoves;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.SoleCopies;
 import dev.mure.manager.planning.storage.VolumeMoves;
@@ -31,6 +32,7 @@ import dev.mure.v1.ListSoleCopiesResponse;
 import dev.mure.v1.MeasureVolume;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.PlanVolumeMoveResponse;
 import dev.mure.v1.TransferProgress;
 import dev.mure.v1.VolumeHolder;
@@ -67,9 +69,11 @@ public final class VolumeMoveCalls implements ControlMethods.MethodGroup {
         methods.read(ControlGrpc.getPlanVolumeMoveMethod(), (request, state) -> plan(request.getMove(), state));
         methods.read(ControlGrpc.getGetVolumeMoveMethod(), this::get);
         methods.write(ControlGrpc.getMoveBackupsMethod(), request -> new MoveBackups(request.getNode()));
-        methods.read(ControlGrpc.getListSoleCopiesMethod(), (request, state) -> ListSoleCopiesResponse.newBuilder()
-                .addAllCopies(SoleCopies.on(state, ObjectLookup.unambiguousNode(state, request.getNode()).getId()))
-                .build());
+        methods.read(ControlGrpc.getListSoleCopiesMethod(), (request, state) -> {
+            Node node = ObjectLookup.unambiguousNode(state, request.getNode());
+            return ListSoleCopiesResponse.newBuilder().addAllCopies(SoleCopies.on(state, node.getId()))
+                    .addAllWarnings(BackupMoves.findJoiningTheirVolumes(state, node).values()).build();
+        });
     }
 
     GetVolumeMoveResponse get(GetVolumeMoveRequest request, ClusterState state)

@@ -262,8 +262,8 @@ class RotationsTest extends DeployerFixture {
         rotate();
         crashNewTasks();
         assertThat(explain()).map(Explanation::getCause, Explanation::getCommand).containsExactly(
-                tuple("rolled-back", "mure secret update pw FILE"),
-                tuple("file-outdated", "mure secret update pw FILE"));
+                tuple("file-outdated", "mure secret update pw FILE"),
+                tuple("rolled-back", "mure secret update pw FILE"));
 
         assertThat(shop.service("web", "crash:2", RotationsTest::pausing).deploy().getWarningsList())
                 .contains(

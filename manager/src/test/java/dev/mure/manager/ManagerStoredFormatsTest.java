@@ -37,6 +37,7 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
@@ -49,6 +50,7 @@ import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Event;
 import dev.mure.v1.ExcludedCopy;
+import dev.mure.v1.ExplainPending;
 import dev.mure.v1.FailureHistory;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.ImageOrigin;
@@ -554,6 +556,29 @@ class ManagerStoredFormatsTest {
         try (InputStream in = resource("provisional.container")) {
             assertThat(ContainerStatus.parseFrom(in).getProvisionalHealth())
                     .isEqualTo(ContainerStatus.ProvisionalHealth.FAILING);
+        }
+    }
+
+    @Test
+    void readsWhenATaskListened() throws Exception {
+        try (InputStream in = resource("listener.container")) {
+            assertThat(ContainerStatus.parseFrom(in)).returns(true, ContainerStatus::getNotListening)
+                    .returns(40_000L, ContainerStatus::getListenDelayMillis);
+        }
+    }
+
+    @Test
+    void readsAFallbackAndAPendingReason() throws Exception {
+        try (InputStream slot = resource("fallback.slot"); InputStream pending = resource("coded.pending")) {
+            assertThat(SlotProgress.parseFrom(slot).getFallbackRevision()).isEqualTo(2);
+            assertThat(ExplainPending.parseFrom(pending).getCode()).isEqualTo(Code.NO_SUITABLE_NODE);
+        }
+    }
+
+    @Test
+    void readsWhereARepositoryCameFrom() throws Exception {
+        try (InputStream in = resource("moved.location")) {
+            assertThat(BackupLocation.parseFrom(in).getMovedFromNodeId()).isEqualTo("n2");
         }
     }
 

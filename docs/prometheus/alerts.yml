@@ -119,7 +119,7 @@ groups:
 
       # The service runs again, so this ends by itself.
       - alert: MureRolledBack
-        expr: time() - max by (cluster, service) (mure_service_rollback_timestamp_seconds and on (cluster, instance) mure_ready == 1) < 1800
+        expr: time() - max by (cluster, service) (mure_service_rollback_timestamp_seconds > 0 and on (cluster, instance) mure_ready == 1) < 1800
         labels:
           severity: warning
         annotations:

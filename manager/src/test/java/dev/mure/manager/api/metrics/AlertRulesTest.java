@@ -12,6 +12,7 @@ import dev.mure.v1.HostCondition;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node.Availability;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.UpdateConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,6 +119,17 @@ class AlertRulesTest {
         }
 
         assertFired("MureProblem web");
+    }
+
+    @Test
+    void anAutomaticRollbackFiresOnlyItsOwnAlert() throws Exception {
+        cluster.create("v1", 1).updatePolicy(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
+        run(60);
+
+        cluster.update("crash");
+        run(1_200);
+
+        assertFired("MureRolledBack");
     }
 
     @Test

@@ -90,6 +90,9 @@ class LeaveAndRejoinIT {
             assertThat(cluster.agent("a1").awaitExit()).isZero();
         } finally {
             FIRST.get().restart();
+            for (EngineContainer left : FIRST.get().api().containers(EngineContainer.TASK_LABEL)) {
+                FIRST.get().api().remove(left.id());
+            }
         }
     }
 }

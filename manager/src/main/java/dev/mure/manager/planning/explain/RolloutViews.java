@@ -174,6 +174,12 @@ public final class RolloutViews {
             return Optional.of(WaitCondition.until(Gate.MONITOR, "monitor", until, nowMillis));
         }
         long heldUntil = TrafficWatches.holdUntilMillis(service, rollout).orElse(0);
+        long listenBy =
+                heldUntil > nowMillis ? TrafficWatches.listenDeadlineMillis(state, service, rollout, nowMillis) : 0;
+        if (listenBy > nowMillis) {
+            return Optional
+                    .of(WaitCondition.until(Gate.MONITOR, "not listening on a TCP port yet", listenBy, nowMillis));
+        }
         return heldUntil > nowMillis
                 ? Optional.of(WaitCondition.until(Gate.MONITOR, "watching errors", heldUntil, nowMillis)
                         .withSuffix("; " + TrafficWatches.describe(rollout)))

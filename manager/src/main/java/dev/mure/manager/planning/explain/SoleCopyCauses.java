@@ -31,10 +31,12 @@ final class SoleCopyCauses {
                     (drained ? "drained, but " : "") + "some data exists only there", () -> advice(state, node, copies))
                     .addDetails(() -> copies.stream().map(SoleCopyCauses::describe).toList()));
         }
-        BackupMoves.findJoiningTheirVolumes(state, node).forEach((volume, warning) -> causes.add(new Cause(
-                ProblemKind.BACKUPS_BESIDE_VOLUME, urgency, warning,
-                () -> new Advice("add a node or make " + node.getName() + " active again, then take a backup",
-                        "mure volume backup " + ShellQuoting.quote(volume)))));
+        if (drained) {
+            BackupMoves.findJoiningTheirVolumes(state, node).forEach((volume, warning) -> causes.add(new Cause(
+                    ProblemKind.BACKUPS_BESIDE_VOLUME, urgency, warning,
+                    () -> new Advice("add a node or make " + node.getName() + " active again, then take a backup",
+                            "mure volume backup " + ShellQuoting.quote(volume)))));
+        }
         return causes;
     }
 

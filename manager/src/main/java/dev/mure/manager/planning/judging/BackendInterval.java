@@ -37,7 +37,7 @@ record BackendInterval(ClusterState state, Service service, Rollout rollout, lon
 
     /** True if errors say nothing about either revision. */
     boolean isAmbiguous() {
-        if (wasDown(service) || wasStarting()) {
+        if (wasDown(service) || wasStarting() || yieldsToServer()) {
             return true;
         }
         if (precedesNewTasks()) {
@@ -49,23 +49,37 @@ record BackendInterval(ClusterState state, Service service, Rollout rollout, lon
                 || Fronts.goodRevision(state, service, task.getRevision()).isEmpty()));
     }
 
-    /** True if a new task did not listen yet, of this service or of another that the deployment updates. */
+    /** True if a new task did not listen yet, of this service or of another server that the deployment updates. */
     boolean wasStarting() {
-        return wasStarting(service) || Fronts.others(state, rollout).stream()
-                .anyMatch(other -> wasStarting(other) && Deployments.alsoUpdates(state, service, other));
+        return startEndMillis(service) > sinceMillis
+                || Fronts.others(state, rollout).stream().anyMatch(other -> startEndMillis(other) > sinceMillis
+                        && hasListened(other) && Deployments.alsoUpdates(state, service, other));
     }
 
-    private boolean wasStarting(Service backend) {
+    /** Returns when the backend's last new task began to listen, or must have; 0 if none was waited for. */
+    long startEndMillis(Service backend) {
         long deadline = RolloutStates.startDeadlineMillis(backend.getUpdate());
+        long end = 0;
         for (Task task : state.tasksOfService(backend.getId())) {
             ContainerStatus container = task.getStatus().getContainer();
             long delay = container.getNotListening() ? deadline : Math.min(deadline, container.getListenDelayMillis());
-            if (task.getRevision() == backend.getRevision() && delay > 0 && hasRun(task)
-                    && task.getStatus().getRunningClockMillis() + delay > sinceMillis) {
-                return !backend.hasJob() && !isWorker(backend);
+            if (task.getRevision() == backend.getRevision() && delay > 0 && hasRun(task)) {
+                end = Math.max(end, task.getStatus().getRunningClockMillis() + delay);
             }
         }
-        return false;
+        return end == 0 || backend.hasJob() || isWorker(backend) ? 0 : end;
+    }
+
+    private boolean hasListened(Service backend) {
+        return state.tasksOfService(backend.getId()).stream().map(Task::getStatus)
+                .anyMatch(status -> status.getRunningClockMillis() > 0 && !status.getContainer().getNotListening());
+    }
+
+    /** A worker is the less likely cause of errors, so the watch of a server that is updated with it decides first. */
+    private boolean yieldsToServer() {
+        return isWorker(service) && Fronts.others(state, rollout).stream().anyMatch(other -> !isWorker(other)
+                && Deployments.alsoUpdates(state, service, other)
+                && state.rollout(other.getId()).filter(watched -> TrafficWatches.isOpen(other, watched)).isPresent());
     }
 
     /** True if the service is not expected to listen, because its good releases never did. */

@@ -55,6 +55,13 @@ public final class TrafficWatches {
         return holds ? OptionalLong.of(rollout.getWatchUntilClockMillis() + MAX_HOLD_MILLIS) : OptionalLong.empty();
     }
 
+    /** Returns the time until which errors do not count, unless the backend's new tasks listen before. */
+    public static long listenDeadlineMillis(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+        return Fronts.judge(service, rollout)
+                ? new BackendInterval(state, service, rollout, nowMillis).startEndMillis(service)
+                : 0;
+    }
+
     /** Lets errors delay the completion for the whole time again, because they could not count so far. */
     static Rollout withHoldRestarted(Rollout rollout, long nowMillis) {
         return isCompleted(rollout) || nowMillis <= rollout.getWatchUntilClockMillis()

@@ -10,6 +10,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ControlRolloutRequest;
@@ -141,6 +142,48 @@ class BackendWatchTest {
 
         assertThat(site.deploy()).isLessThan(60);
         assertRolledBack();
+    }
+
+    @Test
+    void aNewWorkerDoesNotHideABadRelease() throws RejectedException {
+        shop.service("worker", "worker:1", backend(1, rollback()));
+        shop.service("api", "faulty:2", backend(2, rollback()), "db", "worker");
+
+        assertThat(site.warmUp("worker", () -> 86_400).deploy()).isLessThan(60);
+        assertRolledBack();
+    }
+
+    @Test
+    void errorsCountAgainstTheBackendThatListensRatherThanAWorker() throws RejectedException {
+        shop.service("a-worker", "worker:1", backend(1, rollback()));
+        shop.service("api", "api:1", backend(2, rollback()), "db", "a-worker");
+        site.warmUp("a-worker", () -> 86_400).deploy();
+        site.run(90);
+
+        shop.service("a-worker", "worker:2", backend(1, rollback()));
+        shop.service("api", "faulty:2", backend(2, rollback()), "db", "a-worker");
+        shop.deploy();
+        for (int second = 0; second < 60 && rollout("api").getWatch().getErrors() == 0; second++) {
+            site.run(1);
+        }
+
+        assertThat(rollout("api").getWatch().getErrors()).isPositive();
+        assertThat(rollout("a-worker").hasWatch()).isTrue();
+        assertThat(rollout("a-worker").getWatch().getErrors()).isZero();
+        site.run(60);
+        assertRolledBack();
+    }
+
+    @Test
+    void theWaitForAReleaseThatDoesNotListenSaysSo() throws RejectedException {
+        api("api:2");
+        site.warmUp("api", () -> 86_400);
+        shop.deploy();
+        site.run(100);
+
+        assertThat(new RolloutViews(shop.state(), shop.cluster.now()).of(shop.storedService("api"), rollout("api"))
+                .toString())
+                .containsPattern("not listening on a TCP port yet: 3m[0-9]+s left");
     }
 
     @Test

@@ -98,6 +98,7 @@ class NodeRetirementTest extends BackupFixture {
         set(policy(""));
         String warning =
                 "without n2, the backups of volume data are all on n1, the volume's own node, and would be lost with it";
+        assertThat(findingsOf("n2")).extracting(Explanation::getCause).doesNotContain("backups-beside-volume");
         assertThat(retire("n2")).containsExactly(warning);
 
         finishCopy("n1");

@@ -43,6 +43,7 @@ import dev.mure.node.ManagerUnit;
 import dev.mure.node.Platform;
 import dev.mure.node.RandomId;
 import dev.mure.node.RestartingLoop;
+import dev.mure.node.SuccessorState;
 import dev.mure.node.SystemdNotify;
 import dev.mure.node.template.GoDuration;
 import dev.mure.trust.NodeTls;
@@ -114,10 +115,12 @@ final class Agent {
     private final HttpPorts domainPorts;
     private final Optional<DockerSocketProxy> dockerProxy;
     private final Optional<ManagerStarter> managerStarter;
+    private final RestartHandover restart;
     private final SecureRandom random = new SecureRandom();
     private final DiskMonitor disks = new DiskMonitor();
     private final HostDevices devices = new HostDevices(Path.of("/"), System::nanoTime);
     private volatile Optional<IngressProxy> ingressToDrain = Optional.empty();
+    private volatile Optional<TaskNetworking> networksToStop = Optional.empty();
     private volatile Optional<ShutdownHandover> handover = Optional.empty();
 
     /**
@@ -133,7 +136,8 @@ final class Agent {
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
             Path stateDirectory, int imageCleanupPercent, List<GenericResource> resources, TunnelOptions tunnelOptions,
-            HttpPorts domainPorts, Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit) {
+            HttpPorts domainPorts, Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit, RestartHandover restart) {
+        this.restart = restart;
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
         this.nodeName = enrolment.nodeName();
@@ -158,7 +162,7 @@ final class Agent {
                 cluster;
                 disks;
                 TaskNetworking networks =
-                        new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId));
+                        new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId), restart);
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
                 SavedLogs savedLogs = SavedLogs.open(stateDirectory,
                         runtime.access(), InstantSource.system());
@@ -209,7 +213,7 @@ final class Agent {
                     new LocalTaskDialer(tasks::servingContainer, runtime::endpoint,
                             container -> runtime.openConnections(container).map(OpenConnections::procNet),
                             tasks::enginePorts),
-                    tunnelOptions, domainPorts, this::managers, networks.returnPath());
+                    tunnelOptions, domainPorts, this::managers, networks.returnPath(), restart.sockets());
             streams.killLeftovers();
             AgentVolumes volumes = new AgentVolumes(new NodeScope(cluster.record().clusterId(), nodeId), runtime,
                     stateDirectory, ingress::connectToVolume, outbox::report);
@@ -222,7 +226,7 @@ final class Agent {
                     tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests),
                     images, prefetcher, pushedImages, volumes,
-                    new RouteAssembler(ingress, networks, overlays),
+                    new RouteAssembler(ingress, networks, overlays, restart),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers,
                     Optional.of(savedLogs));
@@ -234,6 +238,8 @@ final class Agent {
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
                             .start(new RestartingLoop(starter::run, log::error)));
             ingressToDrain = Optional.of(ingress);
+            networksToStop = Optional.of(networks);
+            restart.setProgress(() -> progress(session, networks));
             handover = Optional.of(new ShutdownHandover(calls::handover));
             try (streams; volumes; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
                 volumes.start();
@@ -248,7 +254,11 @@ final class Agent {
                     runUntilLeft(session, leaver, networks, pushedImages, savedLogs, volumes);
                 } finally {
                     dockerProxy.ifPresent(DockerSocketProxy::close);
-                    networks.closePorts();
+                    if (restart.offer()) {
+                        networks.keepServing();
+                    } else {
+                        networks.closePorts();
+                    }
                     ingress.stopAccepting(PENDING_DIAL_TIMEOUT);
                 }
             } finally {
@@ -256,6 +266,23 @@ final class Agent {
                 starterThread.ifPresent(Thread::interrupt);
             }
         }
+    }
+
+    private static SuccessorState progress(SessionClient session, TaskNetworking networks) throws InterruptedException {
+        if (networks.isListening()) {
+            return SuccessorState.LISTENING;
+        }
+        return session.awaitFirstSession(Duration.ZERO) ? SuccessorState.AWAITING_ROUTES : SuccessorState.AWAITING_MANAGER;
+    }
+
+    /**
+     * Closes the sockets that {@link #run} has left open for a restart.
+     *
+     * @param relieved true if the next agent listens
+     */
+    void stopServing(boolean relieved) throws InterruptedException {
+        networksToStop.orElseThrow().stopServing(relieved);
+        ingressToDrain.orElseThrow().stopAccepting(PENDING_DIAL_TIMEOUT);
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.mure.node.FatalErrors;
 import dev.mure.node.HeapGrowth;
 import dev.mure.node.ManagerUnit;
 import dev.mure.node.NativeLibraryDirectory;
+import dev.mure.node.SuccessorState;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -95,7 +96,9 @@ public final class AgentMain {
         try {
             DataDirectory directory = DataDirectory.open(dataDir);
             String nodeId = directory.nodeId(new SecureRandom());
-            Optional<FileLock> lock = directory.lock("agent");
+            // In this order, or a predecessor could take this agent for an older release.
+            Optional<FileLock> successorLock = directory.lock(SuccessorState.LOCK);
+            Optional<FileLock> lock = successorLock.isPresent() ? directory.lock("agent") : Optional.empty();
             if (lock.isEmpty()) {
                 err.println(
                         "mure agent: another agent uses " + dataDir + "; stop it, or give this one its own --data-dir");
@@ -109,13 +112,14 @@ public final class AgentMain {
             ClusterFile cluster = ClusterFile.open(stateDir);
             Optional<DockerSocketProxy> proxy =
                     socket.map(dockerSocket -> new DockerSocketProxy(dockerSocket, options.engineSocket(), dataDir));
+            RestartHandover restart = new RestartHandover(directory, stateDir);
             Agent agent =
                     new Agent(enrolment, options.openRuntime(stateDir, nodeId, socket), options.openEngineNetworks(),
                             cluster, stateDir, options.imageCleanup(),
                             options.genericResources(), options.tunnelOptions(), options.domainPorts(), proxy,
-                            managerUnit);
-            return run(new AgentProcess(directory, agent, options.keepConnections(), options.handoverTimeout()),
-                    lock.get(), err);
+                            managerUnit, restart);
+            return run(new AgentProcess(directory, agent, restart, options.keepConnections(), options.handoverTimeout()),
+                    successorLock.orElseThrow(), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
                     + Optional.ofNullable(e.getReason()).orElse(e.getClass().getSimpleName()));
@@ -140,9 +144,9 @@ public final class AgentMain {
         }
     }
 
-    private static int run(AgentProcess process, FileLock lock, PrintStream err) throws IOException {
+    private static int run(AgentProcess process, FileLock successorLock, FileLock lock, PrintStream err) throws IOException {
         try {
-            process.run(lock);
+            process.run(successorLock, lock);
             return 0;
         } catch (EnrolmentRejectedException e) {
             err.println("mure agent: " + e.getMessage());

@@ -4,6 +4,7 @@ import dev.mure.agent.session.WrongClusterException;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.template.GoDuration;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileLock;
 import java.time.Duration;
@@ -15,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lifecycle of the agent process: runs the agent until a signal arrives or its systemd service stops, then drains the
- * proxied connections. Must be used by the thread that exits the process.
+ * Lifecycle of the agent process: runs the agent until a signal arrives or its systemd service stops, serves until a
+ * restart's successor listens, and then drains the proxied connections. Must be used by the thread that exits the process.
  */
 final class AgentProcess {
 
@@ -38,6 +39,7 @@ final class AgentProcess {
 
     private final DataDirectory directory;
     private final Agent agent;
+    private final RestartHandover restart;
     private final Duration drainTimeout;
     private final Duration handoverTimeout;
     private final AtomicBoolean stopRequested = new AtomicBoolean();
@@ -50,29 +52,36 @@ final class AgentProcess {
      *     the agent
      * @param handoverTimeout maximum delay of a shutdown of the machine
      */
-    AgentProcess(DataDirectory directory, Agent agent, Duration drainTimeout, Duration handoverTimeout) {
+    AgentProcess(DataDirectory directory, Agent agent, RestartHandover restart, Duration drainTimeout, Duration handoverTimeout) {
         this.handoverTimeout = handoverTimeout;
         this.directory = directory;
         this.agent = agent;
+        this.restart = restart;
         this.drainTimeout = drainTimeout;
     }
 
-    /**
-     * @param lock the data directory's lock; released before draining, so that the next agent can start
-     */
-    void run(FileLock lock) throws WrongClusterException, EnrolmentRejectedException, IOException {
+    /** The data directory's locks are released before draining, so that the next agent can start. */
+    void run(FileLock successorLock, FileLock lock) throws WrongClusterException, EnrolmentRejectedException, IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "agent-signal"));
         shell.onStopRequested(this::stopAgent);
-        Duration timeout = SHORT_DRAIN_TIMEOUT;
-        try (lock) {
-            agent.run();
-        } catch (InterruptedException e) {
-            log.info("Agent stopped; containers keep running");
-            timeout = drainTimeout;
+        Duration timeout;
+        try (successorLock; lock; ServiceWatchdog _ = ServiceWatchdog.forService(restart.sockets());
+                Closeable _ = restart::releaseUnlessOffered) {
+            restart.start();
+            timeout = runAgent();
+            restart.onAgentStopped();
         } finally {
             stopped.countDown();
         }
         shell.exit();
+        if (restart.hasOffered()) {
+            try {
+                serveUntilRelieved();
+            } catch (InterruptedException e) {
+                log.info("Interrupted; closing the ports and their connections");
+                return;
+            }
+        }
         Optional<FileLock> permit = acquireDrainPermit(directory);
         try {
             agent.drainConnections(permit.isPresent() ? timeout : SHORT_DRAIN_TIMEOUT);
@@ -82,6 +91,25 @@ final class AgentProcess {
             if (permit.isPresent()) {
                 permit.get().close();
             }
+        }
+    }
+
+    /** Returns the time for which connections may drain afterwards. */
+    private Duration runAgent() throws WrongClusterException, EnrolmentRejectedException, IOException {
+        try {
+            agent.run();
+            return SHORT_DRAIN_TIMEOUT;
+        } catch (InterruptedException e) {
+            log.info("Agent stopped; containers keep running");
+            return drainTimeout;
+        }
+    }
+
+    private void serveUntilRelieved() throws IOException, InterruptedException {
+        boolean relieved = restart.awaitSuccessor(shell, drainTimeout);
+        try (HandshakeMigration _ = HandshakeMigration.enable()) {
+            agent.stopServing(relieved);
+            restart.release();
         }
     }
 
@@ -116,7 +144,11 @@ final class AgentProcess {
     private void stopAgent() {
         try {
             if (!stopRequested.getAndSet(true) && stopped.getCount() > 0) {
-                agent.handOverIfShuttingDown(handoverTimeout);
+                if (shell.isRestarting()) {
+                    restart.markRestarting();
+                } else {
+                    agent.handOverIfShuttingDown(handoverTimeout);
+                }
             }
             mainThread.interrupt();
             if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -1,8 +1,13 @@
 package dev.mure.agent;
 
+import dev.mure.agent.session.MachineState;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,6 +18,8 @@ import org.slf4j.LoggerFactory;
 final class ServiceShell {
 
     private static final Logger log = LoggerFactory.getLogger(ServiceShell.class);
+
+    private static final Pattern UNIT = Pattern.compile("(?m)/([^/\n]+\\.service)$");
 
     private final Optional<String> pid = Optional.ofNullable(System.getProperty("mure.shell"));
 
@@ -49,6 +56,34 @@ final class ServiceShell {
                 log.warn("Cannot signal the service's shell; the service will not stop until its connections close", e);
             }
         });
+    }
+
+    /** True if systemd is stopping the service in order to start it again. */
+    boolean isRestarting() throws InterruptedException {
+        return pid.isPresent() && jobs().filter(jobs -> jobs.contains(" restart ")).isPresent();
+    }
+
+    /** True if a user has stopped the service. One that has failed or is waiting to start does not count. */
+    boolean isServiceStopped() throws InterruptedException {
+        return jobs().filter(jobs -> !jobs.contains(unit())).isPresent()
+                && MachineState.systemctl("is-active", unit()).equals(Optional.of("inactive"));
+    }
+
+    private static Optional<String> jobs() throws InterruptedException {
+        return MachineState.systemctl("list-jobs", "--no-legend", "--full", unit());
+    }
+
+    /** Users of the archive name their unit themselves. */
+    private static String unit() {
+        try {
+            Matcher unit = UNIT.matcher(Files.readString(Path.of("/proc/self/cgroup")));
+            if (unit.find()) {
+                return unit.group(1);
+            }
+        } catch (IOException e) {
+            log.debug("Cannot determine the service's unit", e);
+        }
+        return "mure-agent.service";
     }
 
     private static boolean isParent(String pid) {

@@ -56,8 +56,9 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     private final NodeNetworks networks;
     private final TunnelMonitor tunnels;
-    private final DnsServer dnsServer = new DnsServer();
-    private final DnsRelays dnsRelays = new DnsRelays(dnsServer::table);
+    private final RestartHandover restart;
+    private final DnsServer dnsServer;
+    private final DnsRelays dnsRelays;
     /** Empty for an agent that manages no containers, which leaves the host's firewall rules untouched. */
     private final Optional<PortRules> portRules;
     private final Optional<AttachedContainerWatcher> containers;
@@ -68,12 +69,16 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private final CountDownLatch firstPoll = new CountDownLatch(1);
     private final CountDownLatch firstRoutesApplied = new CountDownLatch(1);
     private volatile boolean awaitedFirstRoutes;
+    private boolean keepsServing;
     private final Thread membershipPoller =
             Thread.ofVirtual().name("network-membership")
                     .unstarted(new RestartingLoop(this::pollMembership, log::error));
 
     /** Creates the components without changing anything on the host. */
-    TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKeyFile) {
+    TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKeyFile, RestartHandover restart) {
+        this.restart = restart;
+        dnsServer = new DnsServer(restart.sockets());
+        dnsRelays = new DnsRelays(dnsServer::table);
         networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKeyFile, this::meshPort),
                 HostCommandRunner.onHost(), engine);
         tunnels = new TunnelMonitor(nodeId);
@@ -125,8 +130,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         tunnels.applyRoutes(table);
         portRules.ifPresent(rules -> rules.applyRoutes(table));
         return applied.thenRun(() -> {
-            firstRoutesApplied.countDown();
             listenForDns();
+            firstRoutesApplied.countDown();
             portRules.ifPresent(PortRules::resync);
             if (networks.meshAddress().isPresent()
                     && table.mesh().getNetworksList().stream()
@@ -141,9 +146,15 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     public void awaitCurrentRoutes() throws InterruptedException {
         if (portRules.isPresent() && !awaitedFirstRoutes) {
             boolean _ = firstRoutesApplied.await(FIRST_ROUTES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            components.orElseThrow().ingress.awaitPorts();
+            boolean _ = components.orElseThrow().ingress.awaitPorts();
             awaitedFirstRoutes = true;
         }
+        restart.awaitTakeover();
+    }
+
+    /** True once DNS and the ports of the first routes are open, or cannot be. Blocks briefly. */
+    boolean isListening() throws InterruptedException {
+        return firstRoutesApplied.getCount() == 0 && dnsServer.hasBound() && components.orElseThrow().ingress.awaitPorts();
     }
 
     /** Returns the standalone containers in attachable networks; empty while they are unknown. Does not block. */
@@ -237,6 +248,26 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         }
     }
 
+    /** Lets DNS and the ports outlast {@link #close}, with the current routes, until {@link #stopServing}. */
+    void keepServing() throws InterruptedException {
+        keepsServing = true;
+        components.orElseThrow().ingress.retainLocalAddresses();
+        if (portRules.isPresent()) {
+            portRules.get().runLastPass();
+        }
+    }
+
+    /** @param relieved true if the next agent listens, so that the kernel need not take over */
+    void stopServing(boolean relieved) throws InterruptedException {
+        if (relieved) {
+            components.orElseThrow().ingress.closePorts();
+        } else {
+            closePorts();
+            networks.failOverDns();
+        }
+        dnsServer.close();
+    }
+
     /** Removes the networks and port rules from the host, after the node has left and its tasks are gone. */
     void leave() throws InterruptedException {
         networks.leave();
@@ -250,9 +281,12 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         membershipPoller.interrupt();
         containers.ifPresent(AttachedContainerWatcher::close);
         dnsRelays.close();
-        dnsServer.close();
         portRules.ifPresent(PortRules::close);
         tunnels.close();
         networks.close();
+        if (!keepsServing) {
+            networks.failOverDns();
+            dnsServer.close();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.agent.dns;
 
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.node.AddressRange;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Mesh;
@@ -46,6 +47,7 @@ public final class DnsServer implements AutoCloseable {
     private record Listener(InetSocketAddress address, boolean tcp) {}
 
     private final int port;
+    private final ListeningSockets sockets;
     private final Supplier<List<InetSocketAddress>> hostResolvers;
     private final EventLoopGroup loops =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("names", true), NioIoHandler.newFactory());
@@ -56,23 +58,24 @@ public final class DnsServer implements AutoCloseable {
     private final Semaphore wakeups = new Semaphore(0);
     private final Thread thread =
             Thread.ofVirtual().name("name-server").unstarted(new RestartingLoop(this::run, log::error));
-    // Confined to the server's thread.
-    private final Set<Listener> listening = new HashSet<>();
-    private final Set<Listener> failing = new HashSet<>();
+    // Changed only by the server's thread.
+    private final Set<Listener> listening = ConcurrentHashMap.newKeySet();
+    private final Set<Listener> failing = ConcurrentHashMap.newKeySet();
 
     private volatile DnsTable table = DnsTable.of(Mesh.getDefaultInstance(), List.of(), List.of());
     private volatile List<InetSocketAddress> hostServers = List.of();
 
     /** Creates a server that does not listen yet. */
-    public DnsServer() {
-        this(PORT, new HostResolvers(Path.of("/etc/resolv.conf")));
+    public DnsServer(ListeningSockets sockets) {
+        this(PORT, sockets, new HostResolvers(Path.of("/etc/resolv.conf")));
     }
 
     /**
      * @param hostResolvers supplies the host's name servers; polled repeatedly, and may block
      */
-    DnsServer(int port, Supplier<List<InetSocketAddress>> hostResolvers) {
+    DnsServer(int port, ListeningSockets sockets, Supplier<List<InetSocketAddress>> hostResolvers) {
         this.port = port;
+        this.sockets = sockets;
         this.hostResolvers = hostResolvers;
     }
 
@@ -90,6 +93,11 @@ public final class DnsServer implements AutoCloseable {
             }
             wakeups.release();
         }
+    }
+
+    /** True once the server listens at every address, or has failed to. */
+    public boolean hasBound() {
+        return desired.stream().allMatch(listener -> listening.contains(listener) || failing.contains(listener));
     }
 
     /** Returns the current table. */
@@ -122,12 +130,13 @@ public final class DnsServer implements AutoCloseable {
     }
 
     private void bind(Listener listener) throws InterruptedException {
-        ChannelFuture bound = (listener.tcp()
+        ChannelFuture registered = (listener.tcp()
                 ? new ServerBootstrap().group(loops).channelFactory(DnsSockets.HOST.tcpServer())
                         .childHandler(new TcpQueryHandler(resolver))
                 : new Bootstrap().group(loops).channelFactory(DnsSockets.HOST.udp())
                         .handler(new UdpQueryHandler(resolver)))
-                .bind(listener.address()).await();
+                .register();
+        ChannelFuture bound = sockets.bind(registered, listener.address());
         String endpoint =
                 listener.address().getAddress().getHostAddress() + ":" + port + (listener.tcp() ? "/tcp" : "/udp");
         if (bound.isSuccess()) {
@@ -142,6 +151,6 @@ public final class DnsServer implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        boolean _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
 }

@@ -357,17 +357,26 @@ public final class NodeNetworks implements AutoCloseable {
         table = Optional.empty();
     }
 
-    /** Leaves the configuration in place, except that DNS queries to this node are redirected to other nodes. */
+    /** Redirects to other nodes the DNS queries of containers that lack a second name server. Follows {@link #close}. */
+    public void failOverDns() {
+        try {
+            kernel.failOverDns();
+        } catch (IOException e) {
+            log.debug("DNS failover failed", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Leaves the configuration in place. */
     @Override
     public void close() {
         stop();
         engine.ifPresent(DockerNetworks::close);
-        try (readiness) {
-            kernel.failOverDns();
+        try {
+            readiness.close();
         } catch (IOException e) {
             log.debug("Network shutdown failed", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

@@ -251,9 +251,9 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     }
 
     /** Brings the rules up to date, because they stay in effect until the next agent has its routes. */
-    private void runLastPass() throws InterruptedException {
+    public void runLastPass() throws InterruptedException {
         if (closing) {
-            return; // The node has left, and its rules are gone.
+            return; // It has run, or the node has left and its rules are gone.
         }
         closing = true;
         try {

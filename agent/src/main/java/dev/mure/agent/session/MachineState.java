@@ -1,8 +1,10 @@
 package dev.mure.agent.session;
 
+import com.google.common.collect.Lists;
 import dev.mure.node.CommandResult;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,12 +19,17 @@ public final class MachineState {
 
     /** True if systemd is stopping the whole machine, and not just this service. */
     public static boolean isStopping() throws InterruptedException {
+        return systemctl("is-system-running").equals(Optional.of("stopping"));
+    }
+
+    /** Returns the output of a query; empty if systemd does not respond. */
+    public static Optional<String> systemctl(String... arguments) throws InterruptedException {
         try {
-            return CommandResult.run(new ProcessBuilder("systemctl", "is-system-running"), "", SYSTEMCTL_TIMEOUT)
-                    .output().strip().equals("stopping");
+            return Optional.of(CommandResult.run(new ProcessBuilder(Lists.asList("systemctl", arguments)), "",
+                    SYSTEMCTL_TIMEOUT).output().strip());
         } catch (IOException | TimeoutException e) {
-            log.debug("Cannot determine whether the machine is shutting down", e);
-            return false;
+            log.debug("Cannot query systemd", e);
+            return Optional.empty();
         }
     }
 }

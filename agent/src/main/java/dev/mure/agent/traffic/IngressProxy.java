@@ -7,6 +7,7 @@ import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.http.HttpProxy;
 import dev.mure.agent.traffic.ports.HttpPorts;
@@ -98,14 +99,14 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      *     client's address
      */
     public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
-            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath) {
-        this(nodeId, tls, localDialer, options, domainPorts, managers, returnPath,
+            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath, ListeningSockets sockets) {
+        this(nodeId, tls, localDialer, options, domainPorts, managers, returnPath, sockets,
                 FileDescriptorBudget.ofThisProcess());
     }
 
     IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
             HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath,
-            FileDescriptorBudget budget) {
+            ListeningSockets sockets, FileDescriptorBudget budget) {
         this.domainPorts = domainPorts;
         this.localDialer = localDialer;
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
@@ -133,14 +134,14 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         createHttpProxy = () -> httpProxy =
                 Optional.of(
                         new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget));
-        listeners = new PortListeners(this::desiredPorts, binding -> {
+        listeners = new PortListeners(this::desiredPorts, sockets, binding -> {
             PublishedPort port = binding.port();
             if (port.servesDomains()) {
-                return httpProxy.orElseThrow().listen(binding);
+                return httpProxy.orElseThrow().createListener(binding);
             }
             return port.isUdp()
-                    ? udpProxy.listen(binding)
-                    : (port.preservesClientAddress() ? transparentProxy : tcpProxy).listen(binding);
+                    ? udpProxy.createListener(binding)
+                    : (port.preservesClientAddress() ? transparentProxy : tcpProxy).createListener(binding);
         });
     }
 
@@ -178,13 +179,13 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     /** Releases the ports that the container engine is about to bind for a task. Blocks briefly. */
     public void releaseEnginePorts() throws InterruptedException {
         if (!engineOwnedPorts(routedPorts()).isEmpty()) {
-            listeners.reconcileNow();
+            boolean _ = listeners.reconcileNow();
         }
     }
 
-    /** Waits briefly until the ports of the last routes are open. */
-    public void awaitPorts() throws InterruptedException {
-        listeners.reconcileNow();
+    /** Waits briefly until the ports of the last routes are open, or have failed. Returns false on timeout. */
+    public boolean awaitPorts() throws InterruptedException {
+        return listeners.reconcileNow();
     }
 
     /** Starts the tunnel server. Published ports are opened when the first routes arrive. */
@@ -267,6 +268,11 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     /** Returns the counts of the requests to domains that this node has proxied. */
     public RequestsCounted countRequests(CountRequests query) {
         return httpProxy.isPresent() ? httpProxy.get().countRequests(query) : RequestsCounted.getDefaultInstance();
+    }
+
+    /** Resolves the addresses of this node's targets for good, so that they are served once the runtime is closed. */
+    public void retainLocalAddresses() throws InterruptedException {
+        localDialer.retain(loadBalancer.table().targetPortsOn(nodeId));
     }
 
     /** Stops accepting connections on published ports, and has the clients of domains reconnect. */

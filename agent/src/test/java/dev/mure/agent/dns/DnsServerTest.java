@@ -7,6 +7,7 @@ import static dev.mure.agent.dns.TestNetworks.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.lab.FreePorts;
 import dev.mure.v1.Route;
 import io.netty.handler.codec.dns.DatagramDnsResponse;
@@ -35,7 +36,7 @@ class DnsServerTest {
     private final List<InetSocketAddress> hostResolvers = new CopyOnWriteArrayList<>();
     private final int port = FreePorts.next();
     private final InetSocketAddress serverAddress = new InetSocketAddress(InetAddress.ofLiteral(ADDRESS), port);
-    private final DnsServer server = new DnsServer(port, () -> hostResolvers);
+    private final DnsServer server = new DnsServer(port, new ListeningSockets(), () -> hostResolvers);
     private final TestDnsClient client = new TestDnsClient("127.64.1.9", serverAddress);
 
     DnsServerTest() throws IOException {}

@@ -6,6 +6,7 @@ import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
@@ -112,7 +113,7 @@ public final class TestNodes implements AutoCloseable {
             }, task -> Optional.ofNullable(namespaces.get(task.taskId())), _ -> enginePorts),
                     new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
-                    httpPorts, List::of, returnPath, budget);
+                    httpPorts, List::of, returnPath, new ListeningSockets(), budget);
             routes = new RouteAssembler(proxy);
             proxy.start();
         }

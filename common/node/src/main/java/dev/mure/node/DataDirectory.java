@@ -146,6 +146,15 @@ public final class DataDirectory {
         return lock;
     }
 
+    /** True if a process holds the component's lock, as far as the kernel lists it. */
+    public static boolean isLocked(Path directory, String component) {
+        try {
+            return isLocked(directory, component, Path.of("/proc/locks"));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /**
      * True if the kernel lists a lock for the component. Probing with {@link #lock} instead could make a starting
      * process fail to acquire the lock.

@@ -41,12 +41,23 @@ public final class SystemdNotify {
 
     /** Reports what a starting service waits for. {@code systemctl status} and {@code mure swarm join} show it. */
     public static void notifyWaiting(String subject) {
+        if (!ready) {
+            trySend("STATUS=waiting for " + subject.replaceAll("\\R", " "));
+        }
+    }
+
+    /** Feeds the service's watchdog. */
+    public static void notifyAlive() {
+        trySend("WATCHDOG=1");
+    }
+
+    private static void trySend(String text) {
         String socket = System.getenv("NOTIFY_SOCKET");
-        if (socket != null && !ready) {
+        if (socket != null) {
             try {
-                send(socket, "STATUS=waiting for " + subject.replaceAll("\\R", " "));
+                send(socket, text);
             } catch (IOException e) {
-                // The log has the same information.
+                // The log has the same status, and the watchdog is fed again soon.
             }
         }
     }

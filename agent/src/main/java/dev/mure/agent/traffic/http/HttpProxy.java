@@ -52,8 +52,8 @@ public final class HttpProxy implements AutoCloseable {
         return context.counters.snapshot(query);
     }
 
-    /** Binds one of the two ports. */
-    public ChannelFuture listen(BindAddresses.Binding binding) {
+    /** Creates the unbound channel of one of the two ports. */
+    public ChannelFuture createListener(BindAddresses.Binding binding) {
         boolean tls = binding.port().number() == ports.https();
         return new ServerBootstrap().group(loops)
                 .channel(NioServerSocketChannel.class)
@@ -76,7 +76,7 @@ public final class HttpProxy implements AutoCloseable {
                         }
                     }
                 })
-                .bind(binding.socketAddress());
+                .register();
     }
 
     /** Admits or resets each connection before anything is allocated for it. */

@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.ports;
 
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.ClosedPort;
@@ -38,7 +39,8 @@ public final class PortListeners implements AutoCloseable {
     private static final int ATTEMPTS_PER_OWNER_LOOKUP = 10;
 
     private final Supplier<Set<PublishedPort>> desiredPorts;
-    private final Function<Binding, ChannelFuture> listen;
+    private final ListeningSockets sockets;
+    private final Function<Binding, ChannelFuture> createListener;
     private final Semaphore changes = new Semaphore(0);
     private final BlockingQueue<CountDownLatch> waiters = new LinkedBlockingQueue<>();
     private final Thread thread =
@@ -54,11 +56,12 @@ public final class PortListeners implements AutoCloseable {
     private record Failure(int attempts, BindAddresses.BindFailure cause) {}
 
     /**
-     * @param listen binds a port at one address and proxies its traffic
+     * @param createListener creates an unbound channel that proxies a port's traffic
      */
-    public PortListeners(Supplier<Set<PublishedPort>> desiredPorts, Function<Binding, ChannelFuture> listen) {
+    public PortListeners(Supplier<Set<PublishedPort>> desiredPorts, ListeningSockets sockets, Function<Binding, ChannelFuture> createListener) {
         this.desiredPorts = desiredPorts;
-        this.listen = listen;
+        this.sockets = sockets;
+        this.createListener = createListener;
     }
 
     public void start() {
@@ -70,12 +73,12 @@ public final class PortListeners implements AutoCloseable {
         changes.release();
     }
 
-    /** Like {@link #requestReconcile}, but waits until the reconciliation has run. */
-    public void reconcileNow() throws InterruptedException {
+    /** Like {@link #requestReconcile}, but waits until the reconciliation has run. Returns false if that takes long. */
+    public boolean reconcileNow() throws InterruptedException {
         CountDownLatch reconciled = new CountDownLatch(1);
         waiters.add(reconciled);
         requestReconcile();
-        boolean _ = reconciled.await(RECONCILE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return reconciled.await(RECONCILE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void run() {
@@ -136,7 +139,7 @@ public final class PortListeners implements AutoCloseable {
     }
 
     private void bind(Binding binding) throws InterruptedException {
-        ChannelFuture bound = listen.apply(binding).await();
+        ChannelFuture bound = sockets.bind(createListener.apply(binding), binding.socketAddress());
         if (bound.isSuccess()) {
             listeners.put(binding, bound.channel());
             if (failures.remove(binding) != null) {

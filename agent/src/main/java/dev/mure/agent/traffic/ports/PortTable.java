@@ -1,12 +1,15 @@
 package dev.mure.agent.traffic.ports;
 
+import com.google.common.collect.Iterables;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.routes.TargetPortLookup;
 import dev.mure.v1.Domain;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -61,6 +64,20 @@ public record PortTable(RouteTable routes, Map<PublishedPort, Destination> ports
 
     private static String address(Domain domain) {
         return domain.getPath().isEmpty() ? domain.getName() : domain.getName() + domain.getPath();
+    }
+
+    /** Returns the protocols and target ports of a node's targets, by task id. */
+    public Map<String, List<IngressPort>> targetPortsOn(String nodeId) {
+        Map<String, List<IngressPort>> byTask = new HashMap<>();
+        for (Destination destination : Iterables.concat(ports.values(), domains.values())) {
+            for (RouteTarget task : destination.route.getTargetsList()) {
+                if (task.getNodeId().equals(nodeId)) {
+                    byTask.computeIfAbsent(task.getTaskId(), _ -> new ArrayList<>())
+                            .add(destination.port.toBuilder().setTargetPort(destination.targetPortOf(task)).build());
+                }
+            }
+        }
+        return byTask;
     }
 
     /** Returns true if new connections may be routed to the task. */

@@ -55,7 +55,7 @@ public final class TcpProxy {
         this.connectionLimiter = connectionLimiter;
     }
 
-    public ChannelFuture listen(Binding binding) {
+    public ChannelFuture createListener(Binding binding) {
         return new ServerBootstrap().group(loops)
                 .channel(serverChannelType)
                 .handler(new AcceptHandler())
@@ -70,7 +70,7 @@ public final class TcpProxy {
                         channel.eventLoop().execute(() -> proxy(channel, binding.port()));
                     }
                 })
-                .bind(binding.socketAddress());
+                .register();
     }
 
     /**

@@ -40,13 +40,13 @@ public final class UdpProxy {
         this.flowLimiter = flowLimiter;
     }
 
-    public ChannelFuture listen(Binding binding) {
+    public ChannelFuture createListener(Binding binding) {
         return new Bootstrap().group(loops)
                 .channelFactory(UdpSocket::open)
                 .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 .handler(new PortHandler(binding.port()))
-                .bind(binding.socketAddress());
+                .register();
     }
 
     /** Handles the clients of one port at one address. Runs on the channel's event loop. */

@@ -23,6 +23,8 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -30,6 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -88,6 +92,8 @@ public final class LocalTaskDialer {
     private final EnginePorts enginePorts;
     /** Includes lookups in progress, so that all clients of a new task share one request to the engine. */
     private final Map<Endpoint, CompletableFuture<Resolved>> addressCache = new ConcurrentHashMap<>();
+
+    private volatile boolean retainsAddresses;
 
     public LocalTaskDialer(ServingTasks tasks, EndpointResolver endpoints, Namespaces namespaces,
             EnginePorts enginePorts) {
@@ -180,12 +186,31 @@ public final class LocalTaskDialer {
         }
     }
 
+    /** Resolves the ports of tasks, by task id, and from then on forgets no address. Blocks briefly. */
+    public void retain(Map<String, List<IngressPort>> ports) throws InterruptedException {
+        retainsAddresses = true;
+        List<CompletableFuture<Resolved>> lookups = new ArrayList<>();
+        ports.forEach((taskId, ofTask) -> {
+            for (IngressPort port : ofTask) {
+                PortConfig.Protocol protocol =
+                        port.getProtocol() == PortConfig.Protocol.UDP ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP;
+                tasks.container(taskId, protocol, port.getTargetPort())
+                        .ifPresent(found -> lookups.add(addressOf(new Endpoint(found, protocol, port.getTargetPort()))));
+            }
+        });
+        try {
+            CompletableFuture.allOf(lookups.toArray(CompletableFuture[]::new)).get(TOTAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            log.warn("Some local tasks are unreachable until the next agent runs");
+        }
+    }
+
     private CompletableFuture<Resolved> addressOf(Endpoint endpoint) {
         CompletableFuture<Resolved> cached = addressCache.get(endpoint);
         if (cached != null && !cached.isCompletedExceptionally()) {
             return cached;
         }
-        if (addressCache.size() >= MAX_CACHE_SIZE) {
+        if (addressCache.size() >= MAX_CACHE_SIZE && !retainsAddresses) {
             addressCache.clear(); // Most entries are for exited tasks.
         }
         return addressCache.compute(endpoint,
@@ -218,7 +243,9 @@ public final class LocalTaskDialer {
                 .option(ChannelOption.AUTO_READ, false);
         Consumer<ChannelFuture> callback = connected -> {
             if (!connected.isSuccess()) {
-                addressCache.remove(endpoint); // The engine may have assigned a new address.
+                if (!retainsAddresses) {
+                    addressCache.remove(endpoint); // The engine may have assigned a new address.
+                }
                 // Includes the connect timeout, which a task causes by not emptying its accept queue.
                 connection.completeExceptionally(connected.cause() instanceof ConnectException refused
                         ? new TaskRefusedException(refused.getMessage())

@@ -13,6 +13,7 @@ import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.TestServer;
 import dev.mure.agent.traffic.connections.HalfClose;
 import dev.mure.agent.traffic.connections.IdleTracker;
+import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.ports.LocalAddresses;
 import dev.mure.node.NodeAddress;
@@ -140,7 +141,7 @@ class TunnelServerTest {
                 (_, _, _) -> Optional.of(server.address()), _ -> Optional.empty(), _ -> Set.of());
         try (IngressProxy proxy =
                 new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
-                        Optional.empty()), HttpPorts.STANDARD, List::of, TransparentReturnPath.NONE)) {
+                        Optional.empty()), HttpPorts.STANDARD, List::of, TransparentReturnPath.NONE, new ListeningSockets())) {
             proxy.start();
             assertThat(proxy.tunnelAddress()).startsWith("[::1]:");
             RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(proxy.tunnelAddress()).build();

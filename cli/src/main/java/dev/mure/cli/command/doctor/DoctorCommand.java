@@ -9,6 +9,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.NetworkTools;
 import dev.mure.node.NodeAddress;
+import dev.mure.node.SuccessorState;
 import dev.mure.node.UnresponsiveManager;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListNodesRequest;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -59,6 +61,7 @@ public final class DoctorCommand implements Command {
         findings.add(HostSystem.checkPort(GRPC_PORT, "client and agent connections to a manager", isNode));
         findings.add(HostSystem.checkPort(RAFT_PORT, "traffic between managers", isNode));
         findings.add(HostSystem.checkPort(AGENT_PORT, "connections to published ports", isNode));
+        checkRestart(DataDirectory.defaultPath()).ifPresent(findings::add);
         for (String manager : invocation.flags().arguments()) {
             findings.add(HostSystem.checkReachable("manager", parseAddress(manager)));
         }
@@ -78,6 +81,13 @@ public final class DoctorCommand implements Command {
                 + " and connections from other machines to this one"));
         findings.forEach(finding -> print(finding, invocation));
         return findings.stream().allMatch(Diagnosis::isOk) ? ExitCode.OK : ExitCode.FAILURE;
+    }
+
+    /** Reports an agent that has been restarted, and has not taken over from its predecessor yet. */
+    private static Optional<Diagnosis> checkRestart(Path dataDirectory) {
+        return SuccessorState.read(Path.of("/var/lib/mure-agent")).or(() -> SuccessorState.read(dataDirectory.resolve("agent")))
+                .filter(_ -> DataDirectory.isLocked(dataDirectory, SuccessorState.LOCK))
+                .map(state -> Diagnosis.note("agent", state.describe()));
     }
 
     /** Returns the cluster's nodes, even without a leader; empty if this host is not in a cluster. */

@@ -137,9 +137,9 @@ record BackupCauses(ClusterState state, long nowMillis) {
             return Optional.of(new Advice("restore the newest backup", restore));
         }
         String name = NodeReference.of(state, down.get());
-        return Optional.of(new Advice("on " + name + ", start the agent again; if the machine is gone for"
+        return Optional.of(new Advice("on " + name + ", restart the agent; if the machine is gone for"
                 + " good, 'mure node rm " + ShellQuoting.quote(name) + " && " + restore + "'",
-                "systemctl start mure-agent"));
+                "systemctl restart mure-agent"));
     }
 
     /** True if the volume is in use, and its only data is on the node, which is down or (if empty) removed. */

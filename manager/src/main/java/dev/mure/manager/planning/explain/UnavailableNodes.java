@@ -106,8 +106,8 @@ record UnavailableNodes(ClusterState state, long nowMillis) {
                     "systemctl start docker");
             case HELD -> LostHistoryText.ACCEPT;
             case SHUTTING_DOWN -> new Advice("wait until " + name + " has started again", "");
-            case DOWN -> new Advice("on " + name + ", start the agent again; if the machine is gone for good,"
-                    + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl start mure-agent");
+            case DOWN -> new Advice("on " + name + ", restart the agent; if the machine is gone for good,"
+                    + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl restart mure-agent");
         };
     }
 

@@ -195,7 +195,7 @@ class InjectedProblemsTest {
                         "mure node update --availability active n1"),
                 new ProblemCase("its data is on a node that is down", withVolume().nodeDown("n1").settleFor(1_000),
                         ProblemKind.DATA_ELSEWHERE,
-                        "web.1", "its data (data) is on n1, down since", "", "systemctl start mure-agent"),
+                        "web.1", "its data (data) is on n1, down since", "", "systemctl restart mure-agent"),
                 new ProblemCase("its data went with a node that was removed",
                         withVolume().nodeDown("n1").removeNode("n1").settleFor(1_000), ProblemKind.DATA_ELSEWHERE,
                         "web.1", "its data (data) is on n1, which was removed", "", "mure volume release data"),
@@ -350,7 +350,7 @@ class InjectedProblemsTest {
                 new ProblemCase("node gone, its tasks run elsewhere",
                         Scenario.nodes(2).create("v1", 2).settle().nodeDown("n1")
                                 .settleFor(6_000),
-                        ProblemKind.NODE_DOWN, "n1", "down since 2023-11-14", "", "systemctl start mure-agent"),
+                        ProblemKind.NODE_DOWN, "n1", "down since 2023-11-14", "", "systemctl restart mure-agent"),
                 new ProblemCase("engine dead", Scenario.nodes(2).create("v1", 1).settle().commit(Mutation.newBuilder()
                         .setSetNodeState(SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_READY)
                                 .setMessage("the container engine is unhealthy: it does not answer"))),

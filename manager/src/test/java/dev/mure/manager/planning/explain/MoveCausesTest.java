@@ -88,7 +88,7 @@ class MoveCausesTest {
     @Test
     void aNodeWithDataIsNotRemovedToEndARemoval() {
         Scenario web = new MoveScenario().web.remove().nodeDown("n1").advance(30_000);
-        assertThat(explain(web).getFirst().getCommand()).isEqualTo("systemctl start mure-agent");
+        assertThat(explain(web).getFirst().getCommand()).isEqualTo("systemctl restart mure-agent");
     }
 
     @Test

@@ -69,6 +69,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -136,7 +137,8 @@ final class Agent {
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
             Path stateDirectory, int imageCleanupPercent, List<GenericResource> resources, TunnelOptions tunnelOptions,
-            HttpPorts domainPorts, Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit, RestartHandover restart) {
+            HttpPorts domainPorts, Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit,
+            RestartHandover restart) {
         this.restart = restart;
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
@@ -156,13 +158,15 @@ final class Agent {
     }
 
     void run() throws WrongClusterException, EnrolmentRejectedException, IOException, InterruptedException {
+        runtime.countFailedChecksFrom(Instant.MAX);
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         try (runtime;
                 cluster;
                 disks;
                 TaskNetworking networks =
-                        new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId), restart);
+                        new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId),
+                                restart);
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
                 SavedLogs savedLogs = SavedLogs.open(stateDirectory,
                         runtime.access(), InstantSource.system());
@@ -233,6 +237,8 @@ final class Agent {
             if (isNewNode) {
                 Thread.ofVirtual().name("first-session").start(() -> notifySystemdAfterFirstSession(session));
             }
+            Thread dnsWaiter = Thread.ofVirtual().name("first-dns")
+                    .start(() -> countFailedChecksOnceDnsListens(session, networks));
             Thread renewalThread = renewal.start(session::ownsNode);
             Optional<Thread> starterThread =
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
@@ -262,9 +268,20 @@ final class Agent {
                     ingress.stopAccepting(PENDING_DIAL_TIMEOUT);
                 }
             } finally {
+                dnsWaiter.interrupt();
                 renewalThread.interrupt();
                 starterThread.ifPresent(Thread::interrupt);
             }
+        }
+    }
+
+    private void countFailedChecksOnceDnsListens(SessionClient session, TaskNetworking networks) {
+        try {
+            boolean _ = session.awaitFirstSession(Duration.ofNanos(Long.MAX_VALUE));
+            networks.awaitDns();
+            runtime.countFailedChecksFrom(Instant.now());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -272,7 +289,9 @@ final class Agent {
         if (networks.isListening()) {
             return SuccessorState.LISTENING;
         }
-        return session.awaitFirstSession(Duration.ZERO) ? SuccessorState.AWAITING_ROUTES : SuccessorState.AWAITING_MANAGER;
+        return session.awaitFirstSession(Duration.ZERO)
+                ? SuccessorState.AWAITING_ROUTES
+                : SuccessorState.AWAITING_MANAGER;
     }
 
     /**

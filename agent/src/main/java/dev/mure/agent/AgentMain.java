@@ -118,7 +118,8 @@ public final class AgentMain {
                             cluster, stateDir, options.imageCleanup(),
                             options.genericResources(), options.tunnelOptions(), options.domainPorts(), proxy,
                             managerUnit, restart);
-            return run(new AgentProcess(directory, agent, restart, options.keepConnections(), options.handoverTimeout()),
+            return run(
+                    new AgentProcess(directory, agent, restart, options.keepConnections(), options.handoverTimeout()),
                     successorLock.orElseThrow(), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
@@ -144,7 +145,8 @@ public final class AgentMain {
         }
     }
 
-    private static int run(AgentProcess process, FileLock successorLock, FileLock lock, PrintStream err) throws IOException {
+    private static int run(AgentProcess process, FileLock successorLock, FileLock lock, PrintStream err)
+            throws IOException {
         try {
             process.run(successorLock, lock);
             return 0;

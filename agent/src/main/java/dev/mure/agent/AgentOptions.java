@@ -153,7 +153,8 @@ final class AgentOptions {
             List.of();
 
     @Option(names = "--keep-connections", paramLabel = "DURATION",
-            description = "How long open connections to published ports may continue after this agent is stopped."
+            description = "How long open connections to published ports may continue after this agent is stopped,"
+                    + " and how long it serves for a restarted agent that waits for a manager."
                     + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
     private @Nullable String keepConnections;
 

@@ -52,7 +52,8 @@ final class AgentProcess {
      *     the agent
      * @param handoverTimeout maximum delay of a shutdown of the machine
      */
-    AgentProcess(DataDirectory directory, Agent agent, RestartHandover restart, Duration drainTimeout, Duration handoverTimeout) {
+    AgentProcess(DataDirectory directory, Agent agent, RestartHandover restart, Duration drainTimeout,
+            Duration handoverTimeout) {
         this.handoverTimeout = handoverTimeout;
         this.directory = directory;
         this.agent = agent;
@@ -61,11 +62,14 @@ final class AgentProcess {
     }
 
     /** The data directory's locks are released before draining, so that the next agent can start. */
-    void run(FileLock successorLock, FileLock lock) throws WrongClusterException, EnrolmentRejectedException, IOException {
+    void run(FileLock successorLock, FileLock lock)
+            throws WrongClusterException, EnrolmentRejectedException, IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "agent-signal"));
         shell.onStopRequested(this::stopAgent);
         Duration timeout;
-        try (successorLock; lock; ServiceWatchdog _ = ServiceWatchdog.forService(restart.sockets());
+        try (successorLock;
+                lock;
+                ServiceWatchdog _ = ServiceWatchdog.forService(restart.sockets());
                 Closeable _ = restart::releaseUnlessOffered) {
             restart.start();
             timeout = runAgent();

@@ -232,6 +232,7 @@ final class RestartHandover implements RouteListener {
     void release() throws IOException {
         if (servingLock.isPresent()) {
             servingLock.get().close();
+            servingLock = Optional.empty();
         }
     }
 }

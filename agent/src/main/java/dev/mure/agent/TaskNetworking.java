@@ -4,6 +4,7 @@ import dev.mure.agent.dns.DnsRelays;
 import dev.mure.agent.dns.DnsServer;
 import dev.mure.agent.dns.DnsTable;
 import dev.mure.agent.dns.HostResolvers;
+import dev.mure.agent.network.DisconnectedTasks;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.network.NetworkTable;
 import dev.mure.agent.network.NodeNetworks;
@@ -56,6 +57,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     private final NodeNetworks networks;
     private final TunnelMonitor tunnels;
+    private final DisconnectedTasks disconnectedTasks = new DisconnectedTasks(this::applyToNetworks);
     private final RestartHandover restart;
     private final DnsServer dnsServer;
     private final DnsRelays dnsRelays;
@@ -122,10 +124,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     @Override
     public CompletableFuture<Void> applyRoutes(RouteTable table) {
-        routes = table;
-        updateDnsTable();
-        CompletableFuture<Void> applied =
-                networks.apply(NetworkTable.of(table));
+        CompletableFuture<Void> applied = disconnectedTasks.applyRoutes(table);
         networks.watchDeadNodes(table);
         tunnels.applyRoutes(table);
         portRules.ifPresent(rules -> rules.applyRoutes(table));
@@ -141,6 +140,17 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         });
     }
 
+    private CompletableFuture<Void> applyToNetworks(RouteTable table) {
+        routes = table;
+        updateDnsTable();
+        return networks.apply(NetworkTable.of(table));
+    }
+
+    /** Waits until DNS is about to listen, but only briefly, because the first routes may never be applied. */
+    void awaitDns() throws InterruptedException {
+        boolean _ = firstRoutesApplied.await(FIRST_ROUTES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
     /** A session delivers the assignments first, and with them the stops that were decided while no agent ran. */
     @Override
     public void awaitCurrentRoutes() throws InterruptedException {
@@ -154,7 +164,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     /** True once DNS and the ports of the first routes are open, or cannot be. Blocks briefly. */
     boolean isListening() throws InterruptedException {
-        return firstRoutesApplied.getCount() == 0 && dnsServer.hasBound() && components.orElseThrow().ingress.awaitPorts();
+        return firstRoutesApplied.getCount() == 0 && dnsServer.hasBound()
+                && components.orElseThrow().ingress.awaitPorts();
     }
 
     /** Returns the standalone containers in attachable networks; empty while they are unknown. Does not block. */
@@ -279,6 +290,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     @Override
     public void close() {
         membershipPoller.interrupt();
+        disconnectedTasks.close();
         containers.ifPresent(AttachedContainerWatcher::close);
         dnsRelays.close();
         portRules.ifPresent(PortRules::close);

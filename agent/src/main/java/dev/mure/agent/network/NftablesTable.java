@@ -9,9 +9,13 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Manages Mure's nftables table, and the rules in other firewalls that it needs to take effect. */
 final class NftablesTable {
+
+    private static final Logger log = LoggerFactory.getLogger(NftablesTable.class);
 
     private static final Pattern TARGETS = Pattern.compile("(?m)^\\s*dnat to .*$");
     private static final Pattern ADDRESS = Pattern.compile("[0-9]+(?:\\.[0-9]+){3}");
@@ -20,6 +24,7 @@ final class NftablesTable {
     private final List<MarkRule> markRules;
     private final InputChains inputChains;
     private final FirewalldZone zone;
+    private boolean matchesSockets = true;
     private Optional<DataPath> applied = Optional.empty();
     /** Removed targets whose conntrack entries have not been deleted yet. */
     private final Set<String> staleTargets = new HashSet<>();
@@ -54,13 +59,27 @@ final class NftablesTable {
     /** Replaces the whole table, and deletes the conntrack entries of targets that are no longer in it. */
     void replace(DataPath path) throws IOException, InterruptedException {
         applied.ifPresent(previous -> staleTargets.addAll(previous.targets()));
-        String _ = commands.run(path.firewall(), List.of("nft", "-f", "-"));
+        install(path.firewall());
         applied = Optional.of(path);
         staleTargets.removeAll(path.targets());
         for (String address : List.copyOf(staleTargets)) {
             deleteFlows(address);
             staleTargets.remove(address);
         }
+    }
+
+    /** Networks must keep working on a kernel that cannot match sockets. */
+    private void install(String table) throws IOException, InterruptedException {
+        if (matchesSockets) {
+            try {
+                String _ = commands.run(table + OverlayFirewall.ABSENT_DNS_RULES, List.of("nft", "-f", "-"));
+                return;
+            } catch (IOException e) {
+                log.debug("Installing the table without the rules for an absent DNS server", e);
+            }
+        }
+        String _ = commands.run(table, List.of("nft", "-f", "-"));
+        matchesSockets = false;
     }
 
     /** True if the table exists. A firewall reload flushes all tables. */

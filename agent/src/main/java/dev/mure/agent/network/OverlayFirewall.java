@@ -40,6 +40,18 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
             """;
 
     /**
+     * Sends tasks' queries to other nodes while no socket listens here. The engine would otherwise wait for an ICMP error
+     * before it tries the second server, and the kernel limits their rate. Needs the module {@code nft_socket}.
+     */
+    static final String ABSENT_DNS_RULES = """
+            add chain ip mure if_unheard
+            add rule ip mure if_unheard socket transparent 0 accept
+            add rule ip mure if_unheard goto names
+            add rule ip mure pre iifname != $mesh_device ip saddr @nets ip daddr $own_address \
+            meta l4proto { tcp, udp } th dport 53 goto if_unheard
+            """;
+
+    /**
      * The static chains:
      * <ul>
      * <li>{@code source} prevents containers from spoofing addresses; packets from the {@link HairpinLink} have passed

@@ -10,6 +10,7 @@ import dev.mure.v1.ImageFound;
 import dev.mure.v1.PortConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -201,6 +202,17 @@ public interface ContainerRuntime extends AutoCloseable {
     /** Returns access to the directories of volumes; empty if the runtime has no volumes. */
     default Optional<VolumeHost> volumeHost() {
         return Optional.empty();
+    }
+
+    /**
+     * Sets the time from which failed health checks count. Earlier ones may have failed for lack of the agent's DNS
+     * server. By default, all count.
+     */
+    default void countFailedChecksFrom(Instant time) {}
+
+    /** True if the failure of a health check that began at the time counts. */
+    default boolean countsFailedCheck(Instant began) {
+        return true;
     }
 
     /** Releases connections and threads. Containers keep running. */

@@ -99,7 +99,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      *     client's address
      */
     public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
-            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath, ListeningSockets sockets) {
+            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath,
+            ListeningSockets sockets) {
         this(nodeId, tls, localDialer, options, domainPorts, managers, returnPath, sockets,
                 FileDescriptorBudget.ofThisProcess());
     }

@@ -266,6 +266,19 @@ class NodeNetworksTest {
         assertThat(lan.host(2).request("back2", servers.get(1), 53)).get().asString().endsWith(" " + BACK2);
     }
 
+    /** The hosts of this test listen only on TCP, so over UDP their DNS servers are absent. */
+    @Test
+    void queriesForAnAbsentDnsServerGoToAnotherNodeAtOnce() throws Exception {
+        TestHost host = lan.host(1);
+        String local = host.networks().nameServers().getFirst();
+
+        String _ = host.docker("exec", "shop1", "sh", "-c",
+                "busybox timeout 1 busybox nslookup -type=a db " + local + " || true");
+
+        assertThat(host.run("conntrack", "-L", "-p", "udp", "-s", SHOP1, "-d", local))
+                .containsPattern("dport=53 .*src=10\\.127\\.240\\.[23] ");
+    }
+
     /** The firewalls are in the style of `ufw`, of hand-written rules, and of some distributions' defaults. */
     @ParameterizedTest
     @ValueSource(strings = {"iptables -P INPUT DROP",

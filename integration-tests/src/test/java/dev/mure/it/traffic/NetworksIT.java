@@ -185,15 +185,22 @@ class NetworksIT {
         mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==a2", "--mount",
                 "type=volume,source=bound,target=/data", "--network", "far", "--publish", "8082:6379", "redis:3.0.6")
                 .succeeded();
+        mure.run("service", "create", "--name", "caller", "--constraint", "node.hostname==a1", "--network", "far",
+                "--update-monitor", "1s", "redis:3.0.6").succeeded();
         awaitPong(cluster.agent("a1"), 8082);
+
         cluster.agent("a2").kill();
         awaitPong(cluster.agent("a1"), 8082);
         await("the node counts as down").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> mure.run("node", "ls", "--filter", "name=a2").out().contains("Down"));
         awaitPong(cluster.agent("a1"), 8082);
+        for (String name : List.of("bound", "tasks.bound")) {
+            assertThat(ping("caller", name)).as(name).isEqualTo("PONG");
+        }
+
         cluster.agent("a2").start();
         cluster.awaitReady();
-        mure.run("service", "rm", "bound").succeeded();
+        mure.run("service", "rm", "bound", "caller").succeeded();
         mure.run("network", "rm", "far").succeeded();
     }
 

@@ -69,6 +69,12 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
                 state instanceof ContainerState.Running ? HealthCommand.of(response) : Optional.empty());
     }
 
+    ContainerInspection withUnknownHealth() {
+        return new ContainerInspection(state, new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty()),
+                ports,
+                loopbackPorts, image, imageVolumes, finishedAt, address, false, healthCommand);
+    }
+
     /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection asLostWithEngine() {
         return new ContainerInspection(new ContainerState.Lost("exited when the container engine was restarted"),

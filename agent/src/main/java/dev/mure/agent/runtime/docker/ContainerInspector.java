@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Reads the state and the addresses of containers from the engine. */
 final class ContainerInspector {
@@ -33,11 +34,14 @@ final class ContainerInspector {
     private final EngineContainers containers;
     private final PortReadinessProbe readinessProbe;
     private final boolean localEngine;
+    private final Predicate<Instant> countsFailedCheck;
 
     /**
      * @param localEngine true if the engine is reached at a Unix socket
      */
-    ContainerInspector(EngineConnection engine, EngineContainers containers, boolean localEngine) {
+    ContainerInspector(EngineConnection engine, EngineContainers containers, boolean localEngine,
+            Predicate<Instant> countsFailedCheck) {
+        this.countsFailedCheck = countsFailedCheck;
         this.engine = engine;
         this.containers = containers;
         this.readinessProbe = PortReadinessProbe.of(engine);
@@ -71,6 +75,9 @@ final class ContainerInspector {
         }
         ContainerInspection found =
                 parse(response.get(), localEngine && readinessProbe.isAwaitingListen(response.get(), Instant.now()));
+        if (found.isRunning() && EngineHealthStatus.mayFailForLackOfDns(response.get(), countsFailedCheck)) {
+            return Optional.of(found.withUnknownHealth());
+        }
         return Optional.of(exitedWithEngine(found) ? found.asLostWithEngine() : found);
     }
 

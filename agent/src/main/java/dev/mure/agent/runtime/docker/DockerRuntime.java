@@ -45,6 +45,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -79,6 +80,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final ContainerExitWatcher exits;
     private final ContainerSignals signals;
     private final HealthWatcher health;
+    private volatile Instant checksCountFrom = Instant.MIN;
     private final DockerVolumeHost volumes;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
@@ -131,7 +133,8 @@ public final class DockerRuntime implements ContainerRuntime {
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, pullTimeouts);
         this.volumes = new DockerVolumeHost(engine, address);
         this.events = new ContainerEvents(engine);
-        this.containerInspector = new ContainerInspector(engine, containers, sharesFileSystem());
+        this.containerInspector =
+                new ContainerInspector(engine, containers, sharesFileSystem(), this::countsFailedCheck);
         this.exits = new ContainerExitWatcher(engine, events, containerInspector);
         this.signals = new ContainerSignals(engine, events, containerInspector);
         this.health = new HealthWatcher(engine, events,
@@ -393,6 +396,16 @@ public final class DockerRuntime implements ContainerRuntime {
     public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
             throws ContainerRuntimeException, InterruptedException {
         return containerInspector.endpoint(container, protocol, port);
+    }
+
+    @Override
+    public void countFailedChecksFrom(Instant time) {
+        checksCountFrom = time;
+    }
+
+    @Override
+    public boolean countsFailedCheck(Instant began) {
+        return !began.isBefore(checksCountFrom);
     }
 
     @Override

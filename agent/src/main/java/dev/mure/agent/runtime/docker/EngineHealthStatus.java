@@ -4,11 +4,13 @@ import com.github.dockerjava.api.command.HealthState;
 import com.github.dockerjava.api.command.HealthStateLog;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.HealthCheck;
+import com.github.dockerjava.api.model.HostConfig;
 import dev.mure.agent.runtime.ContainerHealth;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * A container's health as the engine reports it. An engine that hangs, or temporarily loses containerd, counts checks
@@ -47,6 +49,21 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
                     : conclusive(new ContainerHealth.Starting());
             default -> conclusive(new ContainerHealth.None());
         };
+    }
+
+    /**
+     * True if a container with name servers is unhealthy only with the help of a check that does not count. The engine
+     * retains five checks, which then stand for any higher number of retries.
+     */
+    static boolean mayFailForLackOfDns(InspectContainerResponse response, Predicate<Instant> countsFailedCheck) {
+        HealthState health = response.getState().getHealth();
+        HostConfig host = response.getHostConfig();
+        if (health == null || host == null || host.getDns() == null || host.getDns().length == 0
+                || !of(response).isUnhealthy()) {
+            return false;
+        }
+        return log(health).reversed().stream().limit(retries(response))
+                .anyMatch(check -> !countsFailedCheck.test(Instant.parse(check.getStart())));
     }
 
     boolean isUnhealthy() {

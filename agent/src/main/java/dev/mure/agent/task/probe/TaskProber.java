@@ -14,6 +14,7 @@ import dev.mure.v1.HealthProbe;
 import dev.mure.v1.PortConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -95,8 +96,10 @@ public final class TaskProber {
             while (!(schedule.state().health() instanceof ContainerHealth.Unhealthy)) {
                 TimeUnit.NANOSECONDS.sleep(schedule.delay(System.nanoTime() - origin));
                 long began = System.nanoTime() - origin;
+                boolean failureCounts = runtime.countsFailedCheck(Instant.now());
                 Optional<HealthCheckResult> result =
-                        probe(container, probe, Duration.ofNanos(schedule.timings().timeout()));
+                        probe(container, probe, Duration.ofNanos(schedule.timings().timeout()))
+                                .filter(found -> found.succeeded() || failureCounts);
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }

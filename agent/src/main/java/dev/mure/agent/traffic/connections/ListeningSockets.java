@@ -30,7 +30,8 @@ public final class ListeningSockets {
             return registered;
         }
         Channel channel = registered.channel();
-        String name = (channel instanceof DatagramChannel ? "udp " : "tcp ") + address;
+        String name = (channel instanceof DatagramChannel ? "udp " : "tcp ") + address.getAddress().getHostAddress()
+                + " " + address.getPort();
         if (ofPredecessor.contains(name)) {
             setShared(channel, true);
         }

@@ -58,7 +58,8 @@ public final class PortListeners implements AutoCloseable {
     /**
      * @param createListener creates an unbound channel that proxies a port's traffic
      */
-    public PortListeners(Supplier<Set<PublishedPort>> desiredPorts, ListeningSockets sockets, Function<Binding, ChannelFuture> createListener) {
+    public PortListeners(Supplier<Set<PublishedPort>> desiredPorts, ListeningSockets sockets,
+            Function<Binding, ChannelFuture> createListener) {
         this.desiredPorts = desiredPorts;
         this.sockets = sockets;
         this.createListener = createListener;

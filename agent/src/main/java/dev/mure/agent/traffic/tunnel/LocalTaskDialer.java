@@ -193,13 +193,17 @@ public final class LocalTaskDialer {
         ports.forEach((taskId, ofTask) -> {
             for (IngressPort port : ofTask) {
                 PortConfig.Protocol protocol =
-                        port.getProtocol() == PortConfig.Protocol.UDP ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP;
+                        port.getProtocol() == PortConfig.Protocol.UDP
+                                ? PortConfig.Protocol.UDP
+                                : PortConfig.Protocol.TCP;
                 tasks.container(taskId, protocol, port.getTargetPort())
-                        .ifPresent(found -> lookups.add(addressOf(new Endpoint(found, protocol, port.getTargetPort()))));
+                        .ifPresent(
+                                found -> lookups.add(addressOf(new Endpoint(found, protocol, port.getTargetPort()))));
             }
         });
         try {
-            CompletableFuture.allOf(lookups.toArray(CompletableFuture[]::new)).get(TOTAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            CompletableFuture.allOf(lookups.toArray(CompletableFuture[]::new)).get(TOTAL_TIMEOUT.toMillis(),
+                    TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             log.warn("Some local tasks are unreachable until the next agent runs");
         }

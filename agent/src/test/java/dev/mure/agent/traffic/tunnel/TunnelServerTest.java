@@ -141,7 +141,8 @@ class TunnelServerTest {
                 (_, _, _) -> Optional.of(server.address()), _ -> Optional.empty(), _ -> Set.of());
         try (IngressProxy proxy =
                 new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
-                        Optional.empty()), HttpPorts.STANDARD, List::of, TransparentReturnPath.NONE, new ListeningSockets())) {
+                        Optional.empty()), HttpPorts.STANDARD, List::of, TransparentReturnPath.NONE,
+                        new ListeningSockets())) {
             proxy.start();
             assertThat(proxy.tunnelAddress()).startsWith("[::1]:");
             RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(proxy.tunnelAddress()).build();

@@ -40,7 +40,8 @@ final class EnvironmentReference {
                     new Entry("MURE_HANDOVER_TIMEOUT",
                             "How long a shutdown of the machine waits for its tasks to move; 0 moves none. Default: 1m."),
                     new Entry("MURE_KEEP_CONNECTIONS",
-                            "How long connections to published ports stay open after their agent is stopped."
+                            "How long connections to published ports stay open after their agent is stopped,"
+                                    + " and how long it serves for a restarted agent that waits for a manager."
                                     + " Default: 1h with the packages, else 3s."),
                     new Entry("MURE_LOG_LEVEL", "ERROR, WARN, INFO or DEBUG. Default: INFO."),
                     new Entry("MURE_JAVA_OPTS",

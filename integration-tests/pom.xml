@@ -244,6 +244,8 @@
             <!-- A dozen short-lived processes start concurrently on one host, so the optimizing JIT compiler and
                  compiling ahead of use would cost more than they save. -->
             <MURE_JAVA_OPTS>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</MURE_JAVA_OPTS>
+            <!-- For agents that tests start outside a lab: the host's disk may be nearly full. -->
+            <MURE_DISK_SPACE_CHECK>off</MURE_DISK_SPACE_CHECK>
           </environmentVariables>
         </configuration>
         <executions>

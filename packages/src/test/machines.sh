@@ -99,6 +99,8 @@ ORDERS
 [Service]
 ExecStartPre=sh -c "[ -e /etc/with-engine ] || sed -i 's/--runtime docker/--runtime process/' /etc/mure/agent.env"
 UNIT
+    # The machines share the host's disk, which may be nearly full.
+    printf '[Service]\nEnvironment=MURE_DISK_SPACE_CHECK=off\n' >"$units/mure-agent.service.d/disk-space.conf"
     # Enough for an engine that only has to respond. The guide's machines use the default settings.
     echo '{"storage-driver": "vfs", "iptables": false, "ip-forward": false, "bridge": "none"}' >"$base/etc/docker/daemon.json"
     # With cgroup v1, systemd-nspawn mounts the controllers read-only, and the engine could not run containers.

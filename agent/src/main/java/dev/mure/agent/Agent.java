@@ -211,6 +211,7 @@ final class Agent {
             engine.awaitFirstPoll(ENGINE_TIMEOUT);
             images.start();
             disks.start(stateDirectory, engine::dataDirectories, tasks::onDiskHung);
+            disks.watchSpace(enrolment.directory().path(), stateDirectory, engine::dataDirectories);
             log.info("Node {} ({}) joining via {}", nodeId, nodeName, String.join(", ", joinAddresses));
             NodeDescription hostDescription = describeHost();
             IngressProxy ingress = new IngressProxy(nodeId, tls,
@@ -228,7 +229,8 @@ final class Agent {
                     joinAddresses,
                     cluster,
                     tasks, outbox,
-                    new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests),
+                    new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests,
+                            disks::space),
                     images, prefetcher, pushedImages, volumes,
                     new RouteAssembler(ingress, networks, overlays, restart),
                     address -> dial(sslContext, address), settings, new Random(),

@@ -328,7 +328,9 @@ class AgentMainTest {
                 "process",
                 "--images", directory.resolve("images").toString()));
         command.addAll(List.of(flags));
-        Process process = new ProcessBuilder(command)
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().put("MURE_DISK_SPACE_CHECK", "off"); // The host's disk may be nearly full.
+        Process process = builder
                 .redirectOutput(directory.resolve(name + ".out").toFile())
                 .redirectError(directory.resolve(name + ".err").toFile())
                 .start();

@@ -115,6 +115,8 @@ final class NodeFactory {
         if (!network.hasSeparateHosts()) {
             environment.put("MURE_HTTP_ADDR", "127.0.0.1");
         }
+        // The host's disk is not part of the lab.
+        environment.put("MURE_DISK_SPACE_CHECK", "off");
         environment.putAll(nodeDistribution.environment());
         if (shape.equipment().contains(Equipment.CLOCK)) {
             environment.putAll(clock(host).environment());

@@ -3,6 +3,7 @@ package dev.mure.agent.runtime;
 import dev.mure.agent.error.CodedError;
 import dev.mure.node.Deadline;
 import dev.mure.node.RestartingLoop;
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.HostCondition.DiskFault;
@@ -30,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the directories of the agent and the engine that are read-only, failing or hung, by syncing a small file in each.
- * Thread-safe.
+ * Finds the directories of the agent and the engine that are read-only, failing or hung, by syncing a small file in each,
+ * and the disks that are filling up. Thread-safe.
  */
 public final class DiskMonitor implements AutoCloseable {
 
@@ -44,6 +45,7 @@ public final class DiskMonitor implements AutoCloseable {
     private static final int INTERVALS_WITHOUT_COUNTERS = 20;
     /** A broken disk fails at once, so a task's failure need not wait for a slow one. */
     private static final Duration RECHECK_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(5);
     private static final String FILE_NAME = ".mure-disk-check";
     /** Errors that say nothing against the disk. A full one is reported with the tasks that it stops. */
     private static final Pattern OTHER_ERRORS = Pattern.compile("No space left|quota exceeded|Too many open files");
@@ -51,6 +53,8 @@ public final class DiskMonitor implements AutoCloseable {
     private final Duration interval;
     private final Map<Path, Disk> disks = new ConcurrentSkipListMap<>();
     private volatile Optional<Thread> thread = Optional.empty();
+    private volatile Optional<DiskSpaceMonitor> spaceMonitor = Optional.empty();
+    private volatile Optional<Thread> spaceThread = Optional.empty();
 
     /** Creates a monitor that finds no faults until it is started. */
     public DiskMonitor() {
@@ -84,12 +88,38 @@ public final class DiskMonitor implements AutoCloseable {
         }
     }
 
-    /** Returns the current faults. Does not block. */
+    /** Also measures the free space, unless the environment turns that off. */
+    public void watchSpace(Path dataDirectory, Path stateDirectory, Supplier<List<Path>> engineDirectories) {
+        if ("off".equals(System.getenv("MURE_DISK_SPACE_CHECK"))) {
+            return;
+        }
+        DiskSpaceMonitor monitor = new DiskSpaceMonitor(dataDirectory, stateDirectory, DiskSpaceMonitor::sample);
+        spaceMonitor = Optional.of(monitor);
+        // A thread of its own, because the monitor writes to a disk that may hang.
+        spaceThread = Optional.of(Thread.ofVirtual().name("disk-space").start(new RestartingLoop(() -> {
+            try {
+                while (true) {
+                    monitor.check(engineDirectories.get(), SAMPLE_TIMEOUT);
+                    Thread.sleep(interval);
+                }
+            } catch (InterruptedException e) {
+                log.debug("Stopped measuring the disks");
+            }
+        }, log::error)));
+    }
+
+    /** Returns the latest measurements. Does not block. */
+    public List<DiskSpace> space() {
+        return spaceMonitor.map(DiskSpaceMonitor::space).orElse(List.of());
+    }
+
+    /** Returns the current faults and the filling disks. Does not block. */
     public List<HostCondition> conditions() {
         List<HostCondition> conditions = new ArrayList<>();
         for (Disk disk : disks.values()) {
             disk.fault.ifPresent(fault -> conditions.add(HostCondition.newBuilder().setDiskFault(fault).build()));
         }
+        spaceMonitor.ifPresent(monitor -> conditions.addAll(monitor.conditions()));
         return conditions;
     }
 
@@ -127,6 +157,7 @@ public final class DiskMonitor implements AutoCloseable {
     @Override
     public void close() {
         thread.ifPresent(Thread::interrupt);
+        spaceThread.ifPresent(Thread::interrupt);
     }
 
     /** The checks of one directory. */

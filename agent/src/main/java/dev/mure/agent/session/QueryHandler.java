@@ -12,6 +12,7 @@ import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CountRequests;
 import dev.mure.v1.DescribeImage;
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImageFound;
@@ -24,9 +25,11 @@ import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.RunningTask;
 import dev.mure.v1.StreamOpened;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Handles the queries that managers send to this node. */
 public final class QueryHandler {
@@ -38,9 +41,12 @@ public final class QueryHandler {
     private final AgentVolumes volumes;
     private final UsageCollector usageCollector;
     private final Function<CountRequests, RequestsCounted> requestCounter;
+    private final Supplier<List<DiskSpace>> disks;
 
     public QueryHandler(ContainerRuntime runtime, TaskStreams streams, PushedImageStore pushedImages,
-            AgentVolumes volumes, TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
+            AgentVolumes volumes, TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter,
+            Supplier<List<DiskSpace>> disks) {
+        this.disks = disks;
         this.volumes = volumes;
         this.requestCounter = requestCounter;
         this.runtime = runtime;
@@ -73,7 +79,8 @@ public final class QueryHandler {
                 }
                 case LIST_SAVED_LOGS ->
                         response.setSavedLogsListed(streams.listSavedLogs(query.getListSavedLogs())).build();
-                case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
+                case MEASURE_TASKS -> response
+                        .setTasksMeasured(usageCollector.measure(timeout).toBuilder().addAllDisks(disks.get())).build();
                 case FIND_MISSING_PATHS -> runtime.sharesFileSystem()
                         ? inspectPaths(query.getFindMissingPaths(), timeout, response)
                         : response.setError("the container engine is on another host").build();

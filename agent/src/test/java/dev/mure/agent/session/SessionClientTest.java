@@ -422,7 +422,7 @@ class SessionClientTest {
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, registry, outbox,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
-                            pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance()),
+                            pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance(), List::of),
                     cleanup, new ImagePrefetcher(runtime, pushedImages, registry::usesImage, () -> 0),
                     pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
                     dialer,

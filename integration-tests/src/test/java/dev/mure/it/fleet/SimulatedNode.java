@@ -116,7 +116,7 @@ final class SimulatedNode implements AutoCloseable {
                     (_, _) -> new CompletableFuture<>(), outbox::report);
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
-                            _ -> RequestsCounted.getDefaultInstance()),
+                            _ -> RequestsCounted.getDefaultInstance(), List::of),
                     images, prefetcher, pushedImages, volumes, new RouteAssembler(),
                     dialer, settings, random, _ -> {}, () -> "", Optional::empty, Optional.empty()).run();
         }

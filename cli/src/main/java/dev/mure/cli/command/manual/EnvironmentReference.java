@@ -43,6 +43,9 @@ final class EnvironmentReference {
                             "How long connections to published ports stay open after their agent is stopped,"
                                     + " and how long it serves for a restarted agent that waits for a manager."
                                     + " Default: 1h with the packages, else 3s."),
+                    new Entry("MURE_DISK_SPACE_CHECK",
+                            "off: an agent neither measures its disks nor reports that they fill up. Default: on,"
+                                    + " but off in labs."),
                     new Entry("MURE_LOG_LEVEL", "ERROR, WARN, INFO or DEBUG. Default: INFO."),
                     new Entry("MURE_JAVA_OPTS",
                             "Additional JVM options, such as -Xmx4g. Without them the heap of a manager may grow"

@@ -9,7 +9,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Urgency;
 import java.util.List;
 
-/** Describes the disks that agents have reported as read-only, failing or hung. */
+/** Describes the disks that agents have reported as read-only, failing, hung or filling up. */
 final class DiskCauses {
 
     private DiskCauses() {}
@@ -22,6 +22,24 @@ final class DiskCauses {
                 .addDetails(() -> faults.subList(1, faults.size()))
                 .addDetails(() -> List.of("its running tasks stay; new ones go to other nodes where they fit"))
                 .setKey(ProblemKeys.outage(node.getId()));
+    }
+
+    /** The warning is a note, because clients of all releases fail {@code explain --check} for any other urgency. */
+    static Cause filling(ClusterState state, Node node, HostCondition.FillingDisk disk) {
+        String first = disk.getDirectoriesList().stream().findFirst().orElse("/");
+        boolean full = disk.getNearlyFull();
+        String command = disk.getEngine()
+                ? "docker image prune --all"
+                : "du -xh -d 3 \"$(stat -L -c %m " + ShellQuoting.quote(first) + ")\" | sort -h | tail -n 20";
+        return new Cause(ProblemKind.DISK_FILLING, full ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE,
+                "the disk of " + String.join(", ", disk.getDirectoriesList())
+                        + (full ? " is nearly full" : " is filling up"),
+                () -> new Advice("on " + NodeReference.of(state, node) + ", free space as in 'mure help on-call', or"
+                        + " enlarge the disk; this command "
+                        + (disk.getEngine() ? "removes unused images" : "lists the largest directories"), command))
+                .addDetails(() -> List.of("its free space fell under " + (full ? "5 % and 1 GiB" : "10 % and 5 GiB")
+                        + "; the warning ends at 12 % or 6 GiB"))
+                .setKey(ProblemKind.DISK_FILLING.code() + '/' + node.getId() + first);
     }
 
     static String describe(HostCondition.DiskFault fault) {

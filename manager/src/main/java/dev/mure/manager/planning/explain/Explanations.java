@@ -135,7 +135,8 @@ public final class Explanations {
      */
     public List<Explanation> of(Node node) {
         List<Finding> findings = new ArrayList<>(find(node));
-        if (findings.isEmpty() && node.hasDescription()) {
+        if (findings.stream().allMatch(finding -> finding.cause().problem() == ProblemKind.DISK_FILLING)
+                && node.hasDescription()) {
             NodeUnavailability.of(node).map(reason -> new UnavailableNodes(state, nowMillis).cause(node, reason))
                     .ifPresent(cause -> findings.add(Finding.of(node, cause)));
         }

@@ -23,6 +23,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Action;
 import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.HostCondition;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -101,6 +102,12 @@ final class NodeCauses {
             }
             for (String id : node.getDescription().getNetworks().getOutdatedNetworkIdsList()) {
                 state.object(id).ifPresent(network -> causes.add(outdatedNetwork(node, network)));
+            }
+        }
+        // Also while the node is down, so that a reboot does not resolve the problem and announce it again.
+        for (HostCondition condition : node.getDescription().getConditionsList()) {
+            if (condition.hasFillingDisk() && !node.getLeaving()) {
+                causes.add(DiskCauses.filling(state, node, condition.getFillingDisk()));
             }
         }
         return causes;

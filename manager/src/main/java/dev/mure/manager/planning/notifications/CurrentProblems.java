@@ -167,7 +167,10 @@ final class CurrentProblems {
     }
 
     private boolean needsOperator(Explanation finding) {
-        return finding.getUrgency() != Urgency.URGENCY_NOTE && !NEVER_ANNOUNCED.contains(finding.getCause())
+        // A filling disk breaks nothing yet, but nobody would learn of it in time.
+        boolean warning = finding.getCause().equals(ProblemKind.DISK_FILLING.code());
+        return (warning || finding.getUrgency() != Urgency.URGENCY_NOTE)
+                && !NEVER_ANNOUNCED.contains(finding.getCause())
                 && !isFailedJobOfRollback(finding);
     }
 

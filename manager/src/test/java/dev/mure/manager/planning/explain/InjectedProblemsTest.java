@@ -9,6 +9,7 @@ import dev.mure.v1.ClosedPort;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.HostCondition;
 import dev.mure.v1.Label;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Mount;
@@ -279,6 +280,10 @@ class InjectedProblemsTest {
                         withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                                 "iptables: No chain/target/match by that name."),
                         ProblemKind.ENGINE_RULES_MISSING, "web.1", "No chain", "", "systemctl restart docker"),
+                new ProblemCase("disk filling up", Scenario.nodes(1).reportConditions("n1", HostCondition.newBuilder()
+                        .setFillingDisk(HostCondition.FillingDisk.newBuilder().addDirectories("/my data")).build()),
+                        ProblemKind.DISK_FILLING, "n1", "the disk of /my data is filling up", "under 10 % and 5 GiB",
+                        "du -xh -d 3 \"$(stat -L -c %m '/my data')\" | sort -h | tail -n 20"),
                 new ProblemCase("disk full",
                         withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                                 "write /var/lib/docker/x: no space left on device"),

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   describeEvent,
   describeStoppedServices,
+  formatDiskSpace,
   formatOutcome,
   formatReserved,
   revisionMarks,
@@ -14,6 +15,11 @@ test("says that a node's meters show reservations", () => {
     memory: '0 of 24 GiB reserved',
     cpus: '0.5 of 2 CPU reserved',
   });
+});
+
+test("gives a disk's free space its own unit, because little may be left", () => {
+  assert.equal(formatDiskSpace({ freeBytes: String(39 * 1024 ** 2), sizeBytes: String(24 * 1024 ** 3) }), '39 MiB of 24 GiB free');
+  assert.equal(formatDiskSpace({ sizeBytes: String(24 * 1024 ** 3) }), '0 B of 24 GiB free');
 });
 
 test('does not call the current revision of a broken service stable', () => {

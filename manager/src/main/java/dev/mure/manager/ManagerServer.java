@@ -323,7 +323,7 @@ final class ManagerServer {
     }
 
     private Metrics usageMetrics() throws InterruptedException {
-        return TrafficMetrics.addTo(UsageMetrics.ofTotals(agents.usage.measureAll().totals()),
+        return TrafficMetrics.addTo(UsageMetrics.ofTotals(agents.usage.measureAllNodes().totals()),
                 agents.traffic.report(cluster.state.current(), cluster.state.current().services()).totals());
     }
 

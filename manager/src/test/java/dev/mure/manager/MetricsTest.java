@@ -9,6 +9,7 @@ import dev.mure.manager.api.metrics.Metrics;
 import dev.mure.manager.api.metrics.TrafficMetrics;
 import dev.mure.manager.api.metrics.UsageMetrics;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.NodeUsage;
 import dev.mure.v1.RequestCounts;
@@ -203,6 +204,8 @@ class MetricsTest {
                 "mure_node_memory_bytes{node=\"w1\"} 1000.0",
                 "mure_node_cpu_cores{node=\"w1\"} 0.25",
                 "mure_node_unmeasured_tasks{node=\"w2\"} 3.0",
+                "mure_node_disk_free_bytes{directory=\"/a\",node=\"w1\"} 10.0",
+                "mure_node_disk_size_bytes{directory=\"/a\",node=\"w1\"} 500.0",
                 "mure_task_memory_bytes{node=\"w1\",service=\"web\",task=\"web.1\",task_id=\"t1\"} 1000.0",
                 "mure_task_cpu_seconds_total{node=\"w1\",service=\"web\",task=\"web.1\",task_id=\"t1\"} 1.5");
     }
@@ -245,11 +248,14 @@ class MetricsTest {
     private static String usageMetrics() throws IOException {
         Usage usage = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
         ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(usage);
+        DiskSpace.Builder disk = DiskSpace.newBuilder().setNodeName("w1").addDirectories("/a").addDirectories("/b");
         return UsageMetrics.ofTotals(GetUsageResponse.newBuilder()
                 .addServices(web.setServiceId("removed"))
                 .addServices(web.setServiceId("its successor"))
                 .addNodes(NodeUsage.newBuilder().setNodeName("w1").setUsage(usage))
                 .addUnmeasured(UnmeasuredNode.newBuilder().setNodeName("w2").setTasks(3))
+                .addDisks(disk.setNodeId("namesake").setFreeBytes(20).setSizeBytes(100))
+                .addDisks(disk.setNodeId("fuller").setFreeBytes(10).setSizeBytes(500))
                 .build()).scrape(null).text()
                 + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
                         .setTaskId("t1").setNodeName("w1").setUsage(usage).setCpuNanos(1_500_000_000).build()))

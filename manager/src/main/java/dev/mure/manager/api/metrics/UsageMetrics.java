@@ -1,12 +1,15 @@
 package dev.mure.manager.api.metrics;
 
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.NodeUsage;
 import dev.mure.v1.ServiceUsage;
 import dev.mure.v1.TaskUsage;
 import dev.mure.v1.UnmeasuredNode;
 import dev.mure.v1.Usage;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -31,6 +34,16 @@ public final class UsageMetrics {
         registerByName(metrics, "mure_node_unmeasured_tasks",
                 "Tasks excluded from the totals because their node reported no usage.",
                 "node", usage.getUnmeasuredList(), UnmeasuredNode::getNodeName, UnmeasuredNode::getTasks);
+        // Nodes may share a name, and the fuller disk matters.
+        Map<List<String>, DiskSpace> disks = new HashMap<>();
+        for (DiskSpace disk : usage.getDisksList()) {
+            disks.merge(List.of(disk.getNodeName(), disk.getDirectoriesList().stream().findFirst().orElse("")), disk,
+                    (a, b) -> a.getFreeBytes() <= b.getFreeBytes() ? a : b);
+        }
+        registerDisks(metrics, "mure_node_disk_free_bytes", "Free space on a disk of a node.", disks,
+                DiskSpace::getFreeBytes);
+        registerDisks(metrics, "mure_node_disk_size_bytes", "Size of a disk of a node.", disks,
+                DiskSpace::getSizeBytes);
         return metrics;
     }
 
@@ -43,6 +56,12 @@ public final class UsageMetrics {
         metrics.counters("mure_task_cpu_seconds_total", "CPU time of a task since it started.", TASK_LABELS,
                 callback -> tasks.forEach(task -> callback.call(task.getCpuNanos() / NANOS_PER_SECOND, labels(task))));
         return metrics;
+    }
+
+    private static void registerDisks(Metrics metrics, String name, String help, Map<List<String>, DiskSpace> disks,
+            ToDoubleFunction<DiskSpace> value) {
+        metrics.gauges(name, help, List.of("node", "directory"), callback -> disks
+                .forEach((labels, disk) -> callback.call(value.applyAsDouble(disk), labels.toArray(String[]::new))));
     }
 
     private static String[] labels(TaskUsage task) {

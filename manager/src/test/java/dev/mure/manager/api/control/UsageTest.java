@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Mutation;
@@ -113,6 +114,17 @@ class UsageTest extends SampleServicesFixture {
         assertThat(usage.getTasksList()).extracting(TaskUsage::getTaskName).containsExactly(tasks.split(" ", -1));
         assertThat(usage.getTotal()).isEqualTo(usageOf(usage.getTasksCount()));
         assertThat(queriedNodes).containsExactlyInAnyOrder(nodes.split(" ", -1));
+    }
+
+    @Test
+    void reportsTheDisksOfANamedNodeWithoutTasks() {
+        DiskSpace disk = DiskSpace.newBuilder().addDirectories("/var/lib/mure").setFreeBytes(1).setSizeBytes(2).build();
+        overrides.put("n3", (_, _, _) -> AgentResponse.newBuilder()
+                .setTasksMeasured(TasksMeasured.newBuilder().addDisks(disk)).build());
+
+        assertThat(control.getUsage(ALL.toBuilder().setNode("empty").build()).getDisksList())
+                .containsExactly(disk.toBuilder().setNodeId("n3").setNodeName("empty").build());
+        assertThat(queriedNodes).containsExactly("n3");
     }
 
     @Test

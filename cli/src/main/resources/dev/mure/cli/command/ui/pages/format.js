@@ -39,6 +39,11 @@ export function formatBytes(value) {
 /** Formats as "8.6 of 24 GiB". @param {number} part @param {number} total */
 export const formatBytesOfTotal = (part, total) => `${formatRounded(part / 1024 ** unitIndex(total))} of ${formatBytes(total)}`;
 
+/** Formats as "512 MiB of 24 GiB free". @param {v1.DiskSpaceJson} disk */
+export function formatDiskSpace({ freeBytes, sizeBytes }) {
+  return `${formatBytes(freeBytes)} of ${formatBytes(sizeBytes)} free`;
+}
+
 /** @param {number | string | undefined} nanoCpus */
 export const formatCpus = (nanoCpus) => formatNumber((Number(nanoCpus ?? 0) / 1e9).toFixed(2));
 

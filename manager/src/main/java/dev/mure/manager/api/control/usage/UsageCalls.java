@@ -66,7 +66,8 @@ public final class UsageCalls implements ControlMethods.MethodGroup {
             return usageQuery.measureAll().totals();
         }
         ClusterState snapshot = state.current();
-        UsageReport report = usageQuery.measure(snapshot, selectTasks(request, snapshot));
+        UsageReport report = usageQuery.measure(snapshot, selectTasks(request, snapshot),
+                request.getNode().isEmpty() ? List.of() : List.of(ObjectLookup.node(snapshot, request.getNode())));
         return report.totals().toBuilder().addAllTasks(report.tasks().limit(MAX_TASKS).toList()).build();
     }
 

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Queries nodes for the resource usage of their tasks. Thread-safe. */
 public final class UsageQuery {
@@ -47,14 +48,22 @@ public final class UsageQuery {
     /** Measures all tasks. */
     public UsageReport measureAll() throws InterruptedException {
         ClusterState snapshot = state.current();
-        return measure(snapshot, snapshot.tasks());
+        return measure(snapshot, snapshot.tasks(), List.of());
     }
 
-    /** Measures the given tasks; only their nodes are queried. */
-    UsageReport measure(ClusterState snapshot, Collection<Task> tasks) throws InterruptedException {
+    /** Measures all tasks, and also the disks of the nodes without tasks. */
+    public UsageReport measureAllNodes() throws InterruptedException {
+        ClusterState snapshot = state.current();
+        return measure(snapshot, snapshot.tasks(), snapshot.nodes());
+    }
+
+    /** Measures the given tasks; only their nodes and the extra nodes are queried. */
+    UsageReport measure(ClusterState snapshot, Collection<Task> tasks, Collection<Node> extraNodes)
+            throws InterruptedException {
         Map<String, List<Task>> byNode =
                 tasks.stream().filter(UsageQuery::hasProcess).collect(Collectors.groupingBy(Task::getNodeId));
-        List<Node> nodes = byNode.keySet().stream().map(snapshot::node).flatMap(Optional::stream).toList();
+        List<Node> nodes = Stream.concat(byNode.keySet().stream(), extraNodes.stream().map(Node::getId)).distinct()
+                .map(snapshot::node).flatMap(Optional::stream).toList();
         List<UsageReport.NodeResult> parts = FanOut.queryAll(nodes,
                 node -> new UsageReport.NodeResult(node, byNode.getOrDefault(node.getId(), List.of()), query(node)));
         return new UsageReport(snapshot, parts);

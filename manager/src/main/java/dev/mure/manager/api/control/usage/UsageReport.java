@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.usage;
 
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DiskSpace;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeUsage;
@@ -45,6 +46,7 @@ public final class UsageReport {
     private final ClusterState state;
     private final List<MeasuredTask> measured = new ArrayList<>();
     private final List<UnmeasuredNode> unmeasured = new ArrayList<>();
+    private final List<DiskSpace> disks = new ArrayList<>();
 
     UsageReport(ClusterState state, List<NodeResult> results) {
         this.state = state;
@@ -52,6 +54,9 @@ public final class UsageReport {
     }
 
     private void add(NodeResult result) {
+        for (DiskSpace disk : result.reported().getDisksList()) {
+            disks.add(disk.toBuilder().setNodeId(result.node().getId()).setNodeName(result.node().getName()).build());
+        }
         Map<String, TaskMeasure> reported = result.reported().getTasksList().stream()
                 .collect(Collectors.toMap(TaskMeasure::getTaskId, measure -> measure, (first, _) -> first));
         int missing = 0;
@@ -96,6 +101,7 @@ public final class UsageReport {
                         .sorted(Comparator.comparing(NodeUsage::getNodeName))
                         .toList())
                 .addAllUnmeasured(unmeasured)
+                .addAllDisks(disks)
                 .build();
     }
 

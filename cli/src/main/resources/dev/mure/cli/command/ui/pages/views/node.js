@@ -13,6 +13,7 @@ import {
   formatAge,
   formatBytes,
   formatCpus,
+  formatDiskSpace,
   formatLabels,
   formatNumber,
   formatResources,
@@ -93,8 +94,8 @@ const ServiceTable = ({ services, tasks }) => html`
     </table>
   <//>`;
 
-/** @param {{view?: v1.NodeViewJson}} props */
-function HostDetails({ view: { node = {}, leader, reachable } = {} }) {
+/** @param {{view?: v1.NodeViewJson, disks?: v1.DiskSpaceJson[]}} props */
+function HostDetails({ view: { node = {}, leader, reachable } = {}, disks = [] }) {
   const { description = {}, manager } = node;
   const details = [
     ['System', joinNonEmpty([description.os, description.architecture], ' ')],
@@ -103,6 +104,7 @@ function HostDetails({ view: { node = {}, leader, reachable } = {} }) {
     ['Manager', manager && `${leader ? 'leader' : reachable ? 'follower' : 'unreachable'}, at ${manager.grpcAddress}`],
     ['Address', description.trafficAddress],
     ['Networks', description.networks && (description.networks.trouble ?? 'available')],
+    ...disks.map((disk) => ['Disk', html`${formatDiskSpace(disk)}<br /><span class="muted">${disk.directories?.join(', ')}</span>`]),
     ['Labels', formatLabels(node.labels)],
     ['Joined', formatAge(node.meta?.createdAt, wallNow())],
     ['Id', node.id && html`<code>${node.id}</code>`],
@@ -146,7 +148,7 @@ function NodeDetails({ node, index }) {
         }
         ${services.length > 0 && html`<${ServiceTable} services=${services} tasks=${tasks} />`}
       </div>
-      <div><${HostDetails} view=${view} /></div>
+      <div><${HostDetails} view=${view} disks=${usage?.disks} /></div>
     </div>`;
 }
 

@@ -6,12 +6,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
+import dev.mure.it.browser.Browser;
+import dev.mure.it.browser.RunningUi;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.MureProcess;
 import dev.mure.lab.SystemCommand;
 import dev.mure.lab.internal.LoopDisk;
 import dev.mure.v1.ErrorReason;
@@ -21,6 +25,8 @@ import dev.mure.v1.NodeView;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +38,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Has the disks of a worker hang, fail and lose power, with real engines and file systems. */
+/** Has the disks of a worker fill up, hang, fail and lose power, with real engines and file systems. */
 @Tag("long")
 @Tag("runtimes")
 class DeadDiskIT {
@@ -109,6 +115,76 @@ class DeadDiskIT {
             cluster.awaitReady();
             bystander.awaitRunning(2, 2);
             ObservedService.assertProcessesMatchState(cluster);
+        }
+    }
+
+    @Test
+    void aFillingDiskIsAWarningAndThenAProblem() throws Exception {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 2).with(Set.of(Equipment.FILE_SYSTEM)),
+                new AgentRuntime.Processes())) {
+            Path directory = cluster.directory().resolve("a2");
+            leaveFree(cluster.directory().resolve("a1"), 3); // Its agent has the lab's setting, and reports nothing.
+            leaveFree(directory, 8);
+            cluster.agent("a2").kill();
+            MureProcess agent = cluster.withEnvironment(cluster.agent("a2"), Map.of("MURE_DISK_SPACE_CHECK", "on"));
+            agent.start();
+            await().atMost(DETECTION_TIMEOUT).until(() -> explain(cluster).contains("is filling up"));
+            assertThat(cluster.cli().run("explain", "--check").succeeded())
+                    .containsOnlyOnce("the disk of " + directory + ", " + directory + "/agent is filling up");
+            String advice = cluster.cli().run("explain", "--format", "{{.Command}}").succeeded();
+            assertThat(SystemCommand.run(List.of("sh", "-c", advice))).contains(directory + "/ballast");
+            assertFreeSpaceIsShown(cluster, directory);
+
+            // Between the limit and the end of the warning, only the previous agent knows that there is one.
+            leaveFree(directory, 11);
+            Node before = node(cluster);
+            agent.kill();
+            agent.start();
+            awaitFreeShare(cluster, directory, 0.10, 0.12);
+            assertThat(node(cluster).getDescription().getProcess()).isNotEqualTo(before.getDescription().getProcess());
+            assertThat(node(cluster).getDescription().getConditionsList())
+                    .isEqualTo(before.getDescription().getConditionsList());
+
+            leaveFree(directory, 3);
+            await().atMost(DETECTION_TIMEOUT).until(() -> explain(cluster).contains("is nearly full"));
+            assertThat(cluster.cli().run("explain", "--check").err()).contains("the check failed: disk-filling");
+
+            leaveFree(directory, 50);
+            awaitRecovery(cluster);
+            assertThat(cluster.cli().run("explain", "--check").succeeded()).isEqualTo("no problems found\n");
+        }
+    }
+
+    private static void leaveFree(Path directory, int percent) throws IOException {
+        Path ballast = Files.createDirectories(directory.resolve("ballast")).resolve("file");
+        FileStore disk = Files.getFileStore(directory);
+        long size = disk.getTotalSpace() - disk.getUnallocatedSpace() + disk.getUsableSpace();
+        long length = (Files.exists(ballast) ? Files.size(ballast) : 0) + disk.getUsableSpace() - size * percent / 100;
+        // Never emptied in between, because the agent might measure just then.
+        SystemCommand.run(List.of("sh", "-c", "truncate -s $1 $0 && fallocate -l $1 $0", ballast.toString(),
+                Long.toString(length)));
+    }
+
+    private static void awaitFreeShare(ClusterHarness cluster, Path directory, double min, double max) {
+        String free = "mure_node_disk_free_bytes{directory=\"" + directory + "\",node=\"a2\"}";
+        String size = free.replace("_free_", "_size_");
+        await().atMost(DETECTION_TIMEOUT).untilAsserted(() -> {
+            ScrapedMetrics metrics = ScrapedMetrics.of(cluster.manager("m1"), "/metrics/usage");
+            assertThat(metrics.values()).containsOnlyKeys(free, size);
+            assertThat(metrics.value(free) / metrics.value(size)).isBetween(min, max);
+        });
+    }
+
+    private static void assertFreeSpaceIsShown(ClusterHarness cluster, Path directory) {
+        awaitFreeShare(cluster, directory, 0.07, 0.09);
+        if (Browser.isInstalled()) {
+            try (Browser browser = Browser.start(); RunningUi ui = RunningUi.start(cluster.cli())) {
+                browser.open(ui.address());
+                browser.evaluate("location.hash = '#/nodes/a2'");
+                browser.await("dd:has-text('MiB free')");
+                browser.screenshot(Path.of("target", "seen", "filling-disk.png"));
+                assertThat(browser.drainErrors()).isEmpty();
+            }
         }
     }
 

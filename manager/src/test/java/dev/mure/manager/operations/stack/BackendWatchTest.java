@@ -163,7 +163,8 @@ class BackendWatchTest {
         shop.service("a-worker", "worker:2", backend(1, rollback()));
         shop.service("api", "faulty:2", backend(2, rollback()), "db", "a-worker");
         shop.deploy();
-        for (int second = 0; second < 60 && rollout("api").getWatch().getErrors() == 0; second++) {
+        for (int second = 0; second < 60 && shop.state().rollout(shop.storedService("api").getId())
+                .filter(update -> update.getWatch().getErrors() > 0).isEmpty(); second++) {
             site.run(1);
         }
 

@@ -132,6 +132,7 @@ final class TestHost {
     /** Closes and reopens the {@link NodeNetworks}, as an agent restart does. */
     void restartNetworks() {
         networks.close();
+        networks.failOverDns();
         networks = openNetworks();
     }
 

@@ -11,7 +11,6 @@ import dev.mure.v1.SoleCopy;
 import dev.mure.v1.Urgency;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Reports the data that would be lost with a machine, as a problem if the node is drained. Only the explanation of that

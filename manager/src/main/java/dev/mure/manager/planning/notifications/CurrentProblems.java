@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.notifications;
 
-import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.FailedDeployment;
 import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.manager.planning.explain.ProblemKind;

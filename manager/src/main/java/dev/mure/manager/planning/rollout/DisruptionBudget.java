@@ -2,11 +2,9 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;

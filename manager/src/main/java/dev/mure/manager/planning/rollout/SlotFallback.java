@@ -5,7 +5,6 @@ import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;

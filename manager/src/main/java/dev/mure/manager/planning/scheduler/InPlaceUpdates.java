@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.BindSources;
@@ -14,7 +13,6 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a replacement from leaving the content of its bind mounts merely because its own slot's old task uses the

@@ -30,7 +30,7 @@ class DisconnectedTasksTest {
     private final DisconnectedTasks tasks = new DisconnectedTasks(table -> {
         targets = table.services().values().stream().flatMap(route -> route.getTargetsList().stream())
                 .map(RouteTarget::getTaskId).toList();
-        return CompletableFuture.completedFuture(null);
+        return CompletableFuture.allOf();
     });
 
     private void apply(int port, RouteTarget... serving) {

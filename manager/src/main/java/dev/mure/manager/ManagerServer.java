@@ -198,7 +198,8 @@ final class ManagerServer {
                 access, this::notReadyReason,
                 List.of(control, peerService(keys), withForwarding(enrolment.bindService()), agents.service()));
         inProcess =
-                new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.callerFromHeader())));
+                new InProcessChannel(List.of(ServerInterceptors.interceptForward(control,
+                        AccessControl.callerFromHeader(), access.revocation())));
         http = httpServer(options, tls, new HttpAuthentication(access));
         registerMetrics();
     }

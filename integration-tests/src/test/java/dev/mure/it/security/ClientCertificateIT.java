@@ -1,6 +1,7 @@
 package dev.mure.it.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.AgentRuntime;
@@ -10,9 +11,11 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -94,9 +97,15 @@ class ClientCertificateIT {
     }
 
     @Test
-    void rejectsARevokedCertificate() {
+    void rejectsARevokedCertificateAndEndsItsOpenCalls() {
         MureCli dave = operator("dave", "admin");
-        dave.run("service", "ls").succeeded();
+        dave.run("service", "create", "--name", "db", "--update-monitor", "1s", "redis:3.0.6").succeeded();
+        RunningCli shell = dave.start("exec", "db", "/bin/sh", "-c", "echo $$; exec sleep 600");
+        RunningCli events = dave.start("events", "--since", "10m");
+        RunningCli logs = dave.start("service", "logs", "--follow", "db");
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> shell.output().endsWith("\n") && !events.output().isEmpty());
+        ProcessHandle command = ProcessHandle.of(Long.parseLong(shell.output().strip())).orElseThrow();
         String id = SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.ID}}")
                 .succeeded().lines().filter(message -> message.startsWith("dave ")).findFirst().orElseThrow()
                 .substring("dave ".length());
@@ -105,6 +114,13 @@ class ClientCertificateIT {
         SHARED.get().awaitReady();
         assertRejected(dave.run("service", "ls"), "the certificate of dave was revoked");
         assertRejected(dave.run("service", "create", "--name", "his", "redis:3.0.6"), "was revoked");
+        for (RunningCli call : List.of(shell, events, logs)) {
+            CliResult ended = call.await(ClusterHarness.CONVERGENCE_TIMEOUT);
+            assertThat(ended.exitCode()).as(ended.toString()).isNotZero();
+            assertThat(ended.err()).contains("the certificate of dave was revoked");
+        }
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !command.isAlive());
+        SHARED.get().cli().run("service", "rm", "db").succeeded();
     }
 
     @Test

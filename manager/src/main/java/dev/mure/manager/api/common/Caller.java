@@ -20,8 +20,8 @@ import java.util.Optional;
  * @param nodeId the id of a worker or manager; empty for other callers
  * @param operator the name in an operator's certificate; empty for other callers, and for local operators on a
  *     manager's host
- * @param keyDigest SHA-256 of a deployer's public key, which identifies the record of its certificate; empty for other
- *     callers
+ * @param keyDigest SHA-256 of an operator's public key, which identifies the record of its certificate; empty for other
+ *     callers. A forwarded call has it only for a deployer
  */
 public record Caller(Kind kind, String nodeId, String operator, ByteString keyDigest) {
 
@@ -30,6 +30,10 @@ public record Caller(Kind kind, String nodeId, String operator, ByteString keyDi
      * Trusted only from managers.
      */
     public static final Metadata.Key<String> HEADER = Metadata.Key.of("mure-caller", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Separate from {@link #HEADER}, whose format older managers must understand. */
+    private static final Metadata.Key<byte[]> KEY_HEADER =
+            Metadata.Key.of("mure-caller-key-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /** The kind of a caller, which determines the calls that it may make. */
     public enum Kind {
@@ -62,7 +66,7 @@ public record Caller(Kind kind, String nodeId, String operator, ByteString keyDi
         this(kind, nodeId, "");
     }
 
-    /** Creates a caller that is not a deployer. */
+    /** Creates a caller without a key digest. */
     public Caller(Kind kind, String nodeId, String operator) {
         this(kind, nodeId, operator, ByteString.EMPTY);
     }
@@ -75,8 +79,8 @@ public record Caller(Kind kind, String nodeId, String operator, ByteString keyDi
                 case MANAGER -> Kind.MANAGER;
             }, node.nodeId());
             case OperatorIdentity operator -> switch (operator.role()) {
-                case ADMIN -> new Caller(Kind.OPERATOR, "", operator.name());
-                case READ_ONLY -> new Caller(Kind.READER, "", operator.name());
+                case ADMIN -> new Caller(Kind.OPERATOR, "", operator.name(), keyDigest);
+                case READ_ONLY -> new Caller(Kind.READER, "", operator.name(), keyDigest);
                 case DEPLOY -> new Caller(Kind.DEPLOYER, "", operator.name(), keyDigest);
             };
         };
@@ -144,7 +148,14 @@ public record Caller(Kind kind, String nodeId, String operator, ByteString keyDi
     public Metadata headers() {
         Metadata headers = new Metadata();
         headers.put(HEADER, headerValue());
+        headers.put(KEY_HEADER, keyDigest.toByteArray());
         return headers;
+    }
+
+    /** Returns this caller with the key digest that {@link #headers} has sent. */
+    public Caller withKeyFrom(Metadata headers) {
+        byte[] digest = headers.get(KEY_HEADER);
+        return digest == null ? this : new Caller(kind, nodeId, operator, ByteString.copyFrom(digest));
     }
 
     /** Parses the output of {@link #headerValue}; returns empty if it is malformed. */

@@ -16,6 +16,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -138,7 +139,26 @@ public final class AccessControl implements ServerInterceptor {
             return reject(call, rejection.get());
         }
         boolean forwarded = directCaller.kind() == Caller.Kind.MANAGER && headers.containsKey(LeaderClient.FORWARDED);
-        return authorize(caller, forwarded, call, headers, next);
+        return authorize(caller, forwarded, call, headers, untilRevoked(directCaller, next));
+    }
+
+    /** Returns an interceptor that ends the streaming calls of {@link #callerFromHeader} on revocation. */
+    public ServerInterceptor revocation() {
+        return new ServerInterceptor() {
+            @Override
+            public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+                    ServerCallHandler<Q, R> next) {
+                return untilRevoked(Caller.current().withKeyFrom(headers), next).startCall(call, headers);
+            }
+        };
+    }
+
+    /** Spares unary calls: they are short, and one of them may be the revocation itself. */
+    private <Q, R> ServerCallHandler<Q, R> untilRevoked(Caller caller, ServerCallHandler<Q, R> next) {
+        return (call, headers) -> caller.keyDigest().isEmpty()
+                || call.getMethodDescriptor().getType() == MethodType.UNARY
+                        ? next.startCall(call, headers)
+                        : RevocableCall.start(state, () -> checkNotRevoked(caller), call, headers, next);
     }
 
     private static <Q, R> ServerCall.Listener<Q> authorize(Caller caller, boolean forwarded, ServerCall<Q, R> call,
@@ -201,9 +221,13 @@ public final class AccessControl implements ServerInterceptor {
             return Optional.of(Status.UNAUTHENTICATED.withDescription(
                     "the certificate of " + peer.caller.operator() + " has expired: request a new one"));
         }
-        return ClientCertificates.isRevoked(state.current(), certificate)
+        return checkNotRevoked(peer.caller);
+    }
+
+    private Optional<Status> checkNotRevoked(Caller operator) {
+        return ClientCertificates.isRevoked(state.current(), operator.keyDigest())
                 ? Optional.of(Status.PERMISSION_DENIED.withDescription(
-                        "the certificate of " + peer.caller.operator() + " was revoked"))
+                        "the certificate of " + operator.operator() + " was revoked"))
                 : Optional.empty();
     }
 

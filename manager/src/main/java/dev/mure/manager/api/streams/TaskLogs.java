@@ -3,11 +3,8 @@ package dev.mure.manager.api.streams;
 import dev.mure.features.Feature;
 import dev.mure.features.LogMatcher;
 import dev.mure.manager.api.common.AppliedState;
-import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
-import dev.mure.manager.operations.access.DeployPolicy;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentStreamMessage;
@@ -100,7 +97,6 @@ public final class TaskLogs {
                     threads.execute(() -> discoverTasks(threads));
                     threads.execute(() -> stopOnDisconnect(client));
                     for (Optional<ReadLogsResponse> next = merger.take(); next.isPresent(); next = merger.take()) {
-                        requireNotRevoked();
                         client.write(next.get());
                     }
                     client.complete();
@@ -111,17 +107,6 @@ public final class TaskLogs {
                 } finally {
                     threads.shutdownNow();
                 }
-            }
-        }
-
-        /** A deployer may follow a log for longer than its certificate is good. */
-        private void requireNotRevoked() throws StatusException {
-            try {
-                if (Caller.current().isDeployer()) {
-                    DeployPolicy _ = Caller.current().deployPolicy(state.current());
-                }
-            } catch (RejectedException e) {
-                throw Status.PERMISSION_DENIED.withDescription(e.getMessage()).withCause(e).asException();
             }
         }
 

@@ -1,17 +1,20 @@
 package dev.mure.manager.planning.access;
 
+import com.google.protobuf.ByteString;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 
 /** Finds the records of deploy certificates. */
 public final class DeployCertificates {
 
     private static final Duration WARNING_PERIOD = Duration.ofDays(7);
+    private static final int ID_BYTES = 6;
 
     private DeployCertificates() {}
 
@@ -32,6 +35,11 @@ public final class DeployCertificates {
                 .filter(certificate -> all.stream().noneMatch(other -> replaces(other, certificate)))
                 .sorted(Comparator.comparing(DeployCertificates::expiry))
                 .toList();
+    }
+
+    /** Returns the short id by which users refer to a certificate of any role. */
+    public static String id(ByteString keyDigest) {
+        return HexFormat.of().formatHex(keyDigest.substring(0, Math.min(ID_BYTES, keyDigest.size())).toByteArray());
     }
 
     public static Instant expiry(ClientCertificate certificate) {

@@ -6,14 +6,11 @@ import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Urgency;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
 /** Finds and describes deploy certificates that are about to expire. */
 final class DeployCertificateCauses {
-
-    private static final int ID_BYTES = 6;
 
     private DeployCertificateCauses() {}
 
@@ -40,7 +37,7 @@ final class DeployCertificateCauses {
     }
 
     private static Advice advice(ClientCertificate certificate) {
-        String id = HexFormat.of().formatHex(certificate.getKeyDigest().substring(0, ID_BYTES).toByteArray());
+        String id = DeployCertificates.id(certificate.getKeyDigest());
         return new Advice("give its holder a new one; if it is no longer needed, use --revoke " + id,
                 "mure swarm client-certificate --role deploy --stack " + certificate.getDeployScope().getStack()
                         + " --max-replicas " + certificate.getDeployScope().getMaxReplicas()

@@ -1,6 +1,8 @@
 package dev.mure.manager.api.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.FakeState;
@@ -8,6 +10,7 @@ import dev.mure.manager.api.common.TestOperator;
 import dev.mure.manager.api.common.TestTrust;
 import dev.mure.manager.api.streams.BlockingCall;
 import dev.mure.manager.state.limits.Limits;
+import dev.mure.trust.Certificates;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.OperatorRole;
@@ -16,15 +19,18 @@ import dev.mure.trust.grpc.BulkWindows;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.BlobChunk;
+import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.ExecRequest;
 import dev.mure.v1.IssueCertificateRequest;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -61,6 +67,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the rate, connection and size limits of the gRPC server, over real TLS. Time advances only when a test advances
@@ -78,6 +85,7 @@ class GrpcServerLimitsTest {
     private final AtomicReference<Instant> wallTime = new AtomicReference<>(Instant.now());
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final BlockingQueue<BlockingCall<AgentStreamMessage, TaskInput>> accepted = new LinkedBlockingQueue<>();
+    private final BlockingQueue<BlockingCall<ExecRequest, TaskOutput>> shells = new LinkedBlockingQueue<>();
     private GrpcServer server;
 
     /** Accepts streams, and reads only their beginning. */
@@ -91,6 +99,15 @@ class GrpcServerLimitsTest {
         }
     }
 
+    private final class Shells extends ControlGrpc.ControlImplBase {
+        @Override
+        public StreamObserver<ExecRequest> exec(StreamObserver<TaskOutput> out) {
+            BlockingCall<ExecRequest, TaskOutput> call = BlockingCall.bidirectional(out);
+            shells.add(call);
+            return call;
+        }
+    }
+
     @BeforeEach
     void setUp() throws IOException {
         state.apply(Mutation.newBuilder()
@@ -100,7 +117,7 @@ class GrpcServerLimitsTest {
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))),
                 new AccessControl(state, clock, nanos::get), Optional::empty,
-                List.of(new ControlGrpc.ControlImplBase() {}.bindService(),
+                List.of(new Shells().bindService(),
                         new EnrolmentGrpc.EnrolmentImplBase() {}.bindService(), new StalledStreams().bindService()));
         server.start();
     }
@@ -173,6 +190,56 @@ class GrpcServerLimitsTest {
         }
         assertThat(checkHealth(connect(alice))).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(checkHealth(connectAsWorker())).isEqualTo(Status.Code.OK);
+    }
+
+    @Test
+    @Timeout(60)
+    void aRevocationEndsTheShellOfAClientThatDoesNotReadButAnExpiryDoesNot() throws Exception {
+        TestOperator alice = trust.operator("alice", OperatorRole.ADMIN);
+        var client = ControlGrpc.newBlockingV2Stub(connect(alice.grpcSslContext())).exec();
+        client.write(ExecRequest.getDefaultInstance());
+        BlockingCall<ExecRequest, TaskOutput> shell = shells.take();
+        assertThat(shell.read()).isPresent();
+        ClientCertificate.Builder record = ClientCertificate.newBuilder()
+                .setKeyDigest(ByteString.copyFrom(Certificates.keyDigest(alice.certificate())));
+
+        wallTime.set(Instant.now().plus(Duration.ofDays(400)));
+        setCertificate(record);
+        client.write(ExecRequest.getDefaultInstance());
+        assertThat(shell.read()).isPresent();
+        TaskOutput large = TaskOutput.newBuilder().setTrouble("x".repeat(1 << 20)).build();
+        assertThatThrownBy(() -> {
+            while (true) {
+                shell.write(large, Duration.ofMillis(300));
+            }
+        }).hasMessageContaining("no data accepted");
+        setCertificate(record.setRevoked(true));
+
+        assertThatThrownBy(shell::read).hasMessageContaining("CANCELLED");
+        assertThatThrownBy(() -> {
+            while (client.read() != null) {
+                // The status follows the output.
+            }
+        }).hasMessage("PERMISSION_DENIED: the certificate of alice was revoked");
+        await().until(() -> !state.hasSubscriber("revocation"));
+    }
+
+    private void setCertificate(ClientCertificate.Builder certificate) {
+        state.apply(Mutation.newBuilder().setPutCluster(state.current().cluster().orElseThrow().toBuilder()
+                .clearClientCertificates().addClientCertificates(certificate)).build());
+    }
+
+    @Test
+    @Timeout(60)
+    void aCallThatEndsStopsWatchingForItsRevocation() throws Exception {
+        var client = ControlGrpc
+                .newBlockingV2Stub(connect(trust.operator("alice", OperatorRole.ADMIN).grpcSslContext())).exec();
+        client.write(ExecRequest.getDefaultInstance());
+        await().until(() -> state.hasSubscriber("revocation"));
+
+        shells.take().complete();
+
+        await().until(() -> !state.hasSubscriber("revocation"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.enrolment.CertificateTime;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -22,7 +23,6 @@ import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +37,6 @@ import org.slf4j.LoggerFactory;
 public record ClientCertificates(RandomGenerator random, InstantSource wallTime) {
 
     private static final Logger log = LoggerFactory.getLogger(ClientCertificates.class);
-
-    private static final int ID_BYTES = 6;
 
     IssueClientCertificateResponse issue(IssueClientCertificateRequest request, Decisions decisions)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
@@ -70,7 +68,8 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
             throws RejectedException {
         X509Certificate certificate =
                 granted.authority().signingCa().issue(key, granted.holder(), granted.validity(), random, now);
-        log.info("Issued client certificate {} ({}) to {}, valid until {}, requested by {}", id(digest(key)),
+        log.info("Issued client certificate {} ({}) to {}, valid until {}, requested by {}",
+                DeployCertificates.id(digest(key)),
                 granted.holder().role().unit(), granted.holder().name(), certificate.getNotAfter().toInstant(),
                 Caller.current().describe());
         return ByteString.copyFrom(Certificates.encoded(certificate));
@@ -88,14 +87,8 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
         return ByteString.copyFrom(Certificates.sha256(key.getEncoded()));
     }
 
-    /** Returns the short id by which users refer to a certificate. */
-    static String id(ByteString keyDigest) {
-        return HexFormat.of().formatHex(keyDigest.substring(0, Math.min(ID_BYTES, keyDigest.size())).toByteArray());
-    }
-
-    /** True if the certificate is revoked in this state. */
-    public static boolean isRevoked(ClusterState state, X509Certificate certificate) {
-        ByteString digest = digest(certificate.getPublicKey());
+    /** True if the certificate with this key digest is revoked in this state. */
+    public static boolean isRevoked(ClusterState state, ByteString digest) {
         return state.cluster()
                 .map(Cluster::getClientCertificatesList)
                 .stream()

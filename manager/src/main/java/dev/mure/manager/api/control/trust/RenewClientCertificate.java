@@ -5,6 +5,7 @@ import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -78,7 +79,7 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
     }
 
     private RejectedException rejection(RejectedException.Kind kind, String reason) {
-        return new RejectedException(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + reason
+        return new RejectedException(kind, "client certificate " + DeployCertificates.id(keyDigest) + " " + reason
                 + ": create another with 'mure swarm client-certificate --renewable NAME'");
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.trust;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -44,7 +45,7 @@ record RevokeClientCertificate(String id) implements Decision<RevokeClientCertif
     private int findIndex(List<ClientCertificate> issued) throws RejectedException {
         RequestChecks.require(!id.isEmpty(), "id: is empty");
         List<Integer> matches = IntStream.range(0, issued.size())
-                .filter(i -> ClientCertificates.id(issued.get(i).getKeyDigest()).startsWith(id))
+                .filter(i -> DeployCertificates.id(issued.get(i).getKeyDigest()).startsWith(id))
                 .boxed()
                 .toList();
         if (matches.isEmpty()) {

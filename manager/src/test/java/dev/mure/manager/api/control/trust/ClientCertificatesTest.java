@@ -10,6 +10,7 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.TestOperator;
 import dev.mure.manager.api.common.TestTrust;
+import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -214,10 +215,10 @@ class ClientCertificatesTest {
         TestOperator dave = trust.operator("dave", dev.mure.trust.OperatorRole.ADMIN);
         ByteString digest = ByteString.copyFrom(
                 dev.mure.trust.Certificates.sha256(dave.certificate().getPublicKey().getEncoded()));
-        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isFalse();
+        assertThat(ClientCertificates.isRevoked(state.current(), digest)).isFalse();
         decide(new IssueClientCertificate(bob().setName("dave").build(), digest, ALICE, NOW), 0);
-        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isFalse();
-        decide(new RevokeClientCertificate(ClientCertificates.id(digest)), 0);
-        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isTrue();
+        assertThat(ClientCertificates.isRevoked(state.current(), digest)).isFalse();
+        decide(new RevokeClientCertificate(DeployCertificates.id(digest)), 0);
+        assertThat(ClientCertificates.isRevoked(state.current(), digest)).isTrue();
     }
 }

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.service;
 
 import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.storage.DataUse;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.PathCopies;
 import dev.mure.manager.planning.storage.RunData;
@@ -21,6 +22,7 @@ import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.PathCopy;
+import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
@@ -29,17 +31,22 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks that no container outside the cluster writes to the volumes and bind sources on which services are about to
- * start. A second instance of the same program is refused. Any other writer, and a silent node, cause a warning.
+ * Checks that neither another stack nor a container outside the cluster uses the volumes and bind sources on which
+ * services are about to start. A second instance of the same program is refused. Any other use, and a silent node, cause
+ * a warning.
  */
 public final class ForeignWriters {
 
     private final List<FirstStart> starts = new ArrayList<>();
+    /** The mounts that no revision of their service has had. A deploy certificate cannot add one. */
+    private final List<DataUse> newUses = new ArrayList<>();
     /** {@link VolumeAdoption} names the silent nodes for these. */
     private final Set<String> unknownVolumes;
 
@@ -59,6 +66,7 @@ public final class ForeignWriters {
         unknownVolumes = VolumeAdoption.unknownVolumes(state, specs);
         for (ServiceSpec spec : specs) {
             VolumeClient client = VolumeClient.of(state, spec);
+            addNewUses(state, client, spec.hasReplicatedJob() || spec.hasGlobalJob());
             // A new service without replicas counts, because 'mure run' uses its data.
             if (client.replicas() == 0 && !client.service().hasGlobal()
                     && state.serviceByName(spec.getName()).isPresent()) {
@@ -70,6 +78,20 @@ public final class ForeignWriters {
                     starts.add(new FirstStart(client, mount,
                             spec.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST));
                 }
+            }
+        }
+    }
+
+    private void addNewUses(ClusterState state, VolumeClient client, boolean job) {
+        Set<String> known = new HashSet<>();
+        for (Revision revision : state.revisionsOf(client.service().getId())) {
+            new VolumeClient(client.service(), revision).dataMounts(state)
+                    .forEach(mount -> known.add(mount.getSource()));
+        }
+        for (Mount mount : client.dataMounts(state)) {
+            DataUse use = new DataUse(client, mount, job);
+            if (use.isClaimed() && !known.contains(mount.getSource())) {
+                newUses.add(use);
             }
         }
     }
@@ -104,9 +126,54 @@ public final class ForeignWriters {
                             .orElseGet(PathCopy::getDefaultInstance), warnings);
                 }
             }
+            checkOtherStacks(pending, paths, warnings);
             warnOfSilentNodes(pending, survey, warnings);
             return warnings.isEmpty() ? result : ExtendedResult.of(pending, result, result.mutations(), warnings);
         };
+    }
+
+    private void checkOtherStacks(ClusterState state, PathCopies paths, Set<String> warnings) throws RejectedException {
+        if (newUses.isEmpty()) {
+            return;
+        }
+        Map<String, List<DataUse>> existing = DataUse.bySource(state);
+        for (DataUse use : newUses) {
+            List<DataUse> others = existing.getOrDefault(use.mount().getSource(), List.of());
+            // A stack that shares today may rename its service.
+            if (others.stream().noneMatch(other -> other.stack().equals(use.stack())
+                    && use.hasSameRepository(other.client().task().getContainer().getImage()))) {
+                for (DataUse other : others) {
+                    checkSharing(state, use, other, paths).ifPresent(warnings::add);
+                }
+            }
+        }
+    }
+
+    private static Optional<String> checkSharing(ClusterState state, DataUse use, DataUse other, PathCopies paths)
+            throws RejectedException {
+        String owner = other.stack().map(stack -> "stack " + stack).orElse("service " + other.client().name());
+        String remedy = use.isPath()
+                ? "give this stack its own directory"
+                : "give this stack's volume another name; to share it on purpose, declare it with 'external: true'";
+        List<Node> nodes = use.nodesOfFirstDatabase(state, other);
+        if (!nodes.isEmpty()) {
+            String danger =
+                    use.describe() + " is in use by " + owner + " on " + nodes.getFirst().getName() + ", and service "
+                            + use.client().name()
+                            + " would be a second database on the same files, which can destroy them: " + remedy;
+            if (use.isPath()) {
+                return Optional.of(danger);
+            }
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, danger);
+        }
+        boolean shares = other.isClaimed() && !other.stack().equals(use.stack()) && (!use.isPath()
+                || state.nodes().stream().anyMatch(node -> use.client().mayRunOn(node) && other.client().mayRunOn(node)
+                        && paths.on(node.getId(), use.mount().getSource())
+                                .filter(path -> path.getFile() || path.getKind() == PathCopy.Kind.SPECIAL).isEmpty()));
+        return shares
+                ? Optional.of(use.describe() + " belongs to " + owner
+                        + ", so both stacks share its data: if that is not meant, " + remedy)
+                : Optional.empty();
     }
 
     private static void check(ClusterState state, FirstStart start, Copy copy, PathCopy path, Set<String> warnings)

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.domain.ProtectionWarnings;
 import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
@@ -10,12 +11,15 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.manager.state.store.StateTime;
+import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RemoveStackResponse;
 import dev.mure.v1.Service;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackChange.Effect;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -58,6 +62,16 @@ public record RemoveStack(String name, IdSource ids) implements Decision<RemoveS
                 .setStack(Stack.newBuilder().setRemoved(true))
                 .build());
         response.addAllWarnings(ProtectionWarnings.of(pending, transaction.mutations()));
+        Instant now = Instant.ofEpochSecond(StateTime.wallTime(pending, nowMillis).getSeconds());
+        for (ClientCertificate certificate : DeployCertificates.all(pending)) {
+            if (certificate.getDeployScope().getStack().equals(name)
+                    && now.isBefore(DeployCertificates.expiry(certificate))) {
+                response.addWarnings(
+                        "the deploy certificate " + certificate.getName() + " stays valid for any later stack named "
+                                + name + "; to end that: mure swarm client-certificate --revoke "
+                                + DeployCertificates.id(certificate.getKeyDigest()));
+            }
+        }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), response.build());
     }
 

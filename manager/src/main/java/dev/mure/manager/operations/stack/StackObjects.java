@@ -8,6 +8,8 @@ import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
@@ -57,6 +59,7 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
                         + " has different settings than the file specifies, and keeps them: give it another name to"
                         + " get a new one");
             }
+            warnOfFirstSharing(stack, existing.get());
             return Effect.UNCHANGED;
         }
         CreateNetworkResponse created = transaction.add(new CreateNetwork(ids.next(), CreateNetworkRequest.newBuilder()
@@ -67,6 +70,20 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
         response.addAllWarnings(created.getWarningsList());
         rollout.addNewObjectIds(created.getId());
         return Effect.CREATED;
+    }
+
+    /** A stack does not list its external networks. */
+    private void warnOfFirstSharing(String stack, NamedObject network) {
+        ClusterState state = transaction.state();
+        if (StackLabel.stackOf(network.getLabelsList()).filter(owner -> !owner.equals(stack)).isPresent()
+                && state.services().stream().filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack))
+                        .flatMap(service -> state.revisionsOf(service.getId()).stream())
+                        .noneMatch(revision -> TaskNetworks.of(revision.getTask()).contains(network.getId()))) {
+            response.addWarnings("network " + network.getName() + " belongs to "
+                    + StackMembers.describeOwner(network.getLabelsList())
+                    + ", so the tasks of both stacks reach each other: if that is not meant, give this stack's network another"
+                    + " name; to share it on purpose, declare it with 'external: true'");
+        }
     }
 
     static boolean differs(Network current, Network desired) {

@@ -32,6 +32,8 @@ public final class StackIsolation {
     private static final Pattern PORT_HOLDER =
             Pattern.compile("(?<=" + Pattern.quote(ErrorMarkers.HELD_BY) + ")([\\w-]+)\\.\\d+");
 
+    private static final String OUTSIDE_FAILURE = "a service outside the stack failed";
+
     private final ClusterState state;
     private final String stack;
     private final List<SnapshotRecord> records = new ArrayList<>();
@@ -173,9 +175,17 @@ public final class StackIsolation {
                 continue;
             }
             rollout.removeSteps(i);
-            if (rollout.getMessage().contains(step.getServiceName())) {
-                rollout.setMessage("a service outside the stack failed").clearFailedService().clearFailure();
+            if (rollout.getFailedService().equals(step.getServiceName())) {
+                rollout.setMessage(OUTSIDE_FAILURE).clearFailedService().clearFailure();
+            } else if (mentions(rollout.getMessage(), step.getServiceName())) {
+                rollout.setMessage(rollout.getFailedService().isEmpty()
+                        ? OUTSIDE_FAILURE
+                        : rollout.getFailedService() + " failed");
             }
         }
+    }
+
+    private static boolean mentions(String message, String service) {
+        return Pattern.compile("(?<![\\w-])" + Pattern.quote(service) + "(?![\\w-])").matcher(message).find();
     }
 }

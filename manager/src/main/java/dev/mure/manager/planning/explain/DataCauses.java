@@ -5,6 +5,7 @@ import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.BindLocator;
 import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.storage.DataUse;
 import dev.mure.manager.planning.storage.ExcludedCopies;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
@@ -54,6 +55,7 @@ public final class DataCauses {
     private final DataLocator locator;
     /** The notes on split volumes by service id. Found on first use, because that visits every volume. */
     private @Nullable Map<String, List<Cause>> splits;
+    private @Nullable Map<String, List<DataUse>> usesBySource;
 
     DataCauses(ClusterState state, VolumeSurvey survey) {
         this.state = state;
@@ -335,5 +337,38 @@ public final class DataCauses {
         String command() {
             return moves.moveCommand(volume, sourceId, targetId, false);
         }
+    }
+
+    /** Finds a service of another stack that runs the same database on the service's files. */
+    Optional<Cause> secondDatabase(Service service) {
+        List<DataUse> uses = DataUse.of(state, service);
+        for (Task task : state.tasksOfService(service.getId())) {
+            if (uses.isEmpty() || !TaskStates.isRunning(task)) {
+                continue;
+            }
+            for (DataUse use : uses) {
+                for (DataUse other : usesBySource().getOrDefault(use.mount().getSource(), List.of())) {
+                    for (Node node : use.nodesOfFirstDatabase(state, other)) {
+                        if (node.getId().equals(task.getNodeId())) {
+                            return Optional.of(new Cause(ProblemKind.SECOND_DATABASE, Urgency.URGENCY_NOTE,
+                                    other.client().name() + " runs the same image on " + use.describe() + " on "
+                                            + node.getName(),
+                                    () -> new Advice(
+                                            "two databases on the same files can destroy them: give one of the stacks its own "
+                                                    + (use.isPath() ? "directory" : "volume"),
+                                            "")));
+                        }
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Map<String, List<DataUse>> usesBySource() {
+        if (usesBySource == null) {
+            usesBySource = DataUse.bySource(state);
+        }
+        return usesBySource;
     }
 }

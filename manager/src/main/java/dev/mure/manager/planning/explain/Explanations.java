@@ -245,6 +245,7 @@ public final class Explanations {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
+        dataCauses.secondDatabase(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.excludedCopy(service, nowMillis).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         new BindCauses(state).leftBehind(service, nowMillis)
                 .ifPresent(cause -> findings.add(Finding.of(service, cause)));

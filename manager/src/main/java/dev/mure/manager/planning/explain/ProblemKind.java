@@ -26,6 +26,8 @@ public enum ProblemKind {
     VOLUME_OUTDATED,
     // Services do not share a volume that they all name.
     VOLUME_SPLIT,
+    // Services of two stacks run the same database on the same files.
+    SECOND_DATABASE,
     // A service has started without existing data, because its constraints exclude that node.
     VOLUME_DATA_EXCLUDED,
     // Problems of a move or restore of a volume.

@@ -106,12 +106,17 @@ public record VolumeClient(Service service, Revision revision) {
 
     /** Returns the writable volumes and bind mounts of all slots, with the sources that can be expanded before placement. */
     public List<Mount> writableMounts(ClusterState state) {
+        return dataMounts(state).stream().filter(RunData::isWritable).toList();
+    }
+
+    /** As {@link #writableMounts}, but also returns the volumes that are only read. */
+    public List<Mount> dataMounts(ClusterState state) {
         List<String> paths = BindSources.writable(task());
         List<Mount> mounts = new ArrayList<>();
         for (Mount mount : task().getContainer().getMountsList()) {
             String source = BindSources.normalize(mount.getSource());
-            if (RunData.isWritable(mount) && !LocalVolumes.isPerNodeOrTask(source)
-                    && (mount.getType() == Mount.Type.VOLUME || paths.contains(source))) {
+            if (!source.isEmpty() && !LocalVolumes.isPerNodeOrTask(source) && (mount.getType() == Mount.Type.VOLUME
+                    || (RunData.isWritable(mount) && paths.contains(source)))) {
                 int slots = LocalVolumes.isPerSlot(source) ? queriedSlots() : 1;
                 for (int slot = 1; slot <= slots; slot++) {
                     Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build();

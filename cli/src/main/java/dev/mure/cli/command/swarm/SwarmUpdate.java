@@ -21,7 +21,6 @@ import dev.mure.v1.SetTaskHistoryLimitResponse;
 import dev.mure.v1.UpdateSwarmRequest;
 import dev.mure.v1.UpdateSwarmResponse;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
@@ -83,8 +82,10 @@ final class SwarmUpdate implements Command {
                 flags.has(HISTORY_LIMIT_FLAG)
                         ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
                         : OptionalInt.empty();
-        List<String> addressLimits =
-                updatesSwarm ? updateSwarm(invocation, domainSettings, logLimits).getAddressLimitsList() : List.of();
+        UpdateSwarmResponse updated = updatesSwarm
+                ? updateSwarm(invocation, domainSettings, logLimits)
+                : UpdateSwarmResponse.getDefaultInstance();
+        invocation.warn(updated.getWarningsList());
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
         }
@@ -106,7 +107,7 @@ final class SwarmUpdate implements Command {
                     RotateDataKeyResponse.getDefaultInstance());
         }
         invocation.out().append("Swarm updated.\n");
-        addressLimits.forEach(line -> invocation.out().append(line).append('\n'));
+        updated.getAddressLimitsList().forEach(line -> invocation.out().append(line).append('\n'));
         if (showUnlockKey) {
             invocation.out().append(UnlockText.of(
                     invocation.client()

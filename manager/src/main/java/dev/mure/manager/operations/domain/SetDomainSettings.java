@@ -6,6 +6,7 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.planning.network.AllocatedRanges;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -72,6 +73,15 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
             mutations.addAll(retryFailed(pending, isSameAuthority(before, after), nowMillis));
         }
         return new DecisionResult<>(mutations, Optional.empty(), true);
+    }
+
+    /** Warns about the update's trusted proxies that include tasks. */
+    public List<String> warnings(ClusterState state) {
+        return update.getTrustedProxiesList().stream().filter(range -> AllocatedRanges.of(state).includesTasks(range))
+                .map(range -> "the trusted proxy " + range
+                        + " includes addresses of tasks, so their containers can claim any"
+                        + " client address, and pass every allow list: name only the proxy's own addresses")
+                .toList();
     }
 
     private DomainSettings.Builder applyTo(DomainSettings before) throws RejectedException {

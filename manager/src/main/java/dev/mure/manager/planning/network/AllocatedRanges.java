@@ -86,6 +86,15 @@ public final class AllocatedRanges {
         return allocations;
     }
 
+    /** True if an address or range includes addresses of tasks: the preferred range of the pool, or a part of a network. */
+    public boolean includesTasks(String range) {
+        Optional<AddressRange> parsed = AddressRange.parse(range);
+        return parsed.isPresent() && (parsed.get().contains(pool.ranges().getFirst())
+                || state.objects(NamedObject.KindCase.NETWORK).stream()
+                        .flatMap(network -> AddressRange.parse(network.getNetwork().getSubnet()).stream())
+                        .anyMatch(parsed.get()::overlaps));
+    }
+
     public AddressPool pool() {
         return pool;
     }

@@ -7,6 +7,7 @@ import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.DomainSettings;
+import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.NodeDescription;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,5 +110,14 @@ class SetDomainSettingsTest {
         assertThatThrownBy(() -> update("acme_roots: '" + pem + "'")).hasMessageContaining("only certificates");
         assertThat(update("acme_roots: '" + pem.substring(0, pem.indexOf("-----BEGIN PRIVATE")) + "'").getAcmeRoots())
                 .startsWith("-----BEGIN CERTIFICATE-----");
+    }
+
+    @Test
+    void aTrustedProxyThatIncludesTasksWarns() {
+        DomainSettingsUpdate update = DomainSettingsUpdate.newBuilder().setSetTrustedProxies(true)
+                .addTrustedProxies("10.0.0.5").addTrustedProxies("10.0.0.0/8").build();
+
+        assertThat(new SetDomainSettings(update).warnings(cluster.state())).singleElement().asString()
+                .contains("10.0.0.0/8", "pass every allow list");
     }
 }

@@ -233,7 +233,10 @@ class ProtectionsTest extends DeployerFixture {
                 yield deploy();
             }
             case "remove" -> shop.decide(new RemoveService("shop_web")).getWarningsList();
-            case "remove stack" -> shop.decide(new RemoveStack("shop", shop::nextId)).getWarningsList();
+            case "remove stack" -> {
+                setCertificates();
+                yield shop.decide(new RemoveStack("shop", shop::nextId)).getWarningsList();
+            }
             default -> shop.rollBack().getWarningsList();
         };
 
@@ -255,5 +258,19 @@ class ProtectionsTest extends DeployerFixture {
     void aDeploymentWarnsOnceOfAStrippedPathThatBypassesAProtection() throws RejectedException {
         assertThat(deploy("web:1", CLOSED + " a.test/hook:1,strip-path")).singleElement().asString()
                 .startsWith("domain a.test/hook bypasses the protection of a.test,");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.0/8, 1", "0.0.0.0/0, 1", "10.80.3.0/24, 1", "10.0.0.0/16, 0", "192.168.0.0/16, 0",
+        "fd00::/8, 0"})
+    void anAllowListThatAdmitsTasksWarnsWhenItIsSet(String range, int warnings) throws RejectedException {
+        shop.cluster.createNetwork("front", "10.80.0.0/18");
+        shop.service("web", "web:1", domains("a.test:1,allow=" + range));
+
+        assertThat(shop.deploy().getWarningsList()).filteredOn(line -> line.contains("admits containers of any stack"))
+                .hasSize(warnings);
+        shop.runToEndListening();
+        shop.service("web", "web:2", domains("a.test:1,compress,allow=" + range));
+        assertThat(shop.deploy().getWarningsList()).noneMatch(line -> line.contains("admits containers"));
     }
 }

@@ -52,6 +52,7 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         return new DecisionResult<>(mutations, Optional.empty(),
                 UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations))
                         .addAllAddressLimits(update.hasAddressPool() ? SetAddressPool.describeLimits(state) : List.of())
+                        .addAllWarnings(new SetDomainSettings(update.getDomainSettings()).warnings(state))
                         .build());
     }
 

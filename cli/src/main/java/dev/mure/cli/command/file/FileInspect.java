@@ -7,6 +7,7 @@ import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.format.ControlCharacters;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.DockerText;
@@ -45,7 +46,7 @@ record FileInspect(FileNoun noun) implements Command {
                 StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 FileView file = response.getFiles(0);
                 if (pretty) {
-                    invocation.out().append(formatPretty(file));
+                    invocation.out().append(formatPretty(ControlCharacters.escape(file)));
                 } else {
                     documents.add(FileDocument.of(file, noun.kind()));
                 }

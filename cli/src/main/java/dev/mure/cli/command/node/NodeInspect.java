@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.format.ControlCharacters;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.NodeDocument;
 import dev.mure.v1.ListNodesRequest;
@@ -43,7 +44,7 @@ final class NodeInspect implements Command {
             if (matches.size() != 1) {
                 errors.add(NodeFinder.errorMessage(name, matches));
             } else if (pretty) {
-                invocation.out().append(PrettyNode.print(matches.getFirst()));
+                invocation.out().append(PrettyNode.print(ControlCharacters.escape(matches.getFirst())));
             } else {
                 documents.add(NodeDocument.of(matches.getFirst()));
             }

@@ -8,6 +8,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.service.flags.KnownNetworks;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.format.ControlCharacters;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.ServiceDocument;
@@ -50,7 +51,8 @@ final class ServiceInspect implements Command {
                         KnownNetworks.of(service.getSpec(), invocation, StaleReads.consistency(flags));
                 if (pretty) {
                     invocation.out()
-                            .append(PrettyService.print(service, networks, invocation.environment().time().now()));
+                            .append(PrettyService.print(ControlCharacters.escape(service), networks,
+                                    invocation.environment().time().now()));
                 } else {
                     documents.add(ServiceDocument.of(service, networks.networks()));
                 }

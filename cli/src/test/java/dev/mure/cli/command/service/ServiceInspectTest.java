@@ -502,4 +502,15 @@ class ServiceInspectTest extends TestWithManager {
         assertThat(mure("service", "inspect", "--revision", "x", "redis").err()).isEqualTo(
                 "mure: invalid value \"x\" for --revision: expected a whole number, 1 or more; see 'mure service inspect --help'\n");
     }
+
+    @Test
+    void prettyEscapesControlCharacters() {
+        ServiceView.Builder service = SampleViews.redis().toBuilder();
+        service.getSpecBuilder().addLabels(Label.newBuilder().setKey("l").setValue("a\rb")).getTaskBuilder()
+                .getContainerBuilder().addEnv("A=\u001b[8m\nMounts:").addArgs("\u009bü");
+        stubService(service.build());
+
+        assertThat(mure("service", "inspect", "--pretty", "redis").out())
+                .contains("A=\\x1b[8m\\nMounts: ", "\\x9bü ", "l=a\\rb");
+    }
 }

@@ -1,5 +1,6 @@
 package dev.mure.agent.dns;
 
+import dev.mure.agent.traffic.connections.ServiceShares;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
@@ -22,6 +23,7 @@ final class DnsForwarder {
     private final Duration timeout;
     private final int maxInFlight;
     private final AtomicInteger inFlight = new AtomicInteger();
+    private final ServiceShares shares;
 
     /**
      * @param maxInFlight maximum number of concurrent queries; each uses a socket
@@ -30,22 +32,33 @@ final class DnsForwarder {
         this.sockets = sockets;
         this.timeout = timeout;
         this.maxInFlight = maxInFlight;
+        this.shares = new ServiceShares("pending DNS queries", maxInFlight, inFlight::get);
     }
 
     /**
      * Returns the first definitive response, otherwise an error response, otherwise empty.
      *
      * @param loop the event loop on which the future completes
+     * @param client the name of the service that asks
      */
-    CompletableFuture<Optional<byte[]>> forward(EventLoop loop, List<InetSocketAddress> servers, byte[] query,
+    CompletableFuture<Optional<byte[]>> forward(EventLoop loop, String client, List<InetSocketAddress> servers,
+            byte[] query,
             boolean tcp) {
+        if (!shares.tryAcquire(client, 1)) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         if (inFlight.incrementAndGet() > maxInFlight) {
-            inFlight.decrementAndGet();
+            release(client);
             return CompletableFuture.completedFuture(Optional.empty());
         }
         PendingQuery pending = new PendingQuery(loop, servers.iterator(), query, tcp);
         loop.execute(pending::start);
-        return pending.result.whenComplete((_, _) -> inFlight.decrementAndGet());
+        return pending.result.whenComplete((_, _) -> release(client));
+    }
+
+    private void release(String client) {
+        inFlight.decrementAndGet();
+        shares.release(client, 1);
     }
 
     /** One query in flight. Confined to its event loop. */

@@ -119,7 +119,7 @@ final class DnsRelay implements AutoCloseable {
         DnsResult result = table.lookUp(address, name);
         return result instanceof DnsResult.Addresses || result instanceof DnsResult.Host
                 ? result
-                : new DnsResult.Forward(List.of());
+                : new DnsResult.Forward(address, List.of());
     }
 
     /** Binds to an ephemeral port, because the container may use port 53 itself. */

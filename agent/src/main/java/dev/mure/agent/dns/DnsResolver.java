@@ -52,9 +52,10 @@ final class DnsResolver {
             case DnsResult.Addresses found -> reply.accept(query.addressResponse(found.addresses(), maxBytes));
             case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name(), maxBytes));
             case DnsResult.NotFound _ -> reply.accept(query.errorResponse(DnsResponseCode.NXDOMAIN));
-            case DnsResult.Forward(List<String> servers) -> {
+            case DnsResult.Forward(String service, List<String> servers) -> {
                 var _ = forwarder
-                        .forward(loop, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers), message, tcp)
+                        .forward(loop, service, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers),
+                                message, tcp)
                         .thenAccept(response -> reply
                                 .accept(response.orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
             }

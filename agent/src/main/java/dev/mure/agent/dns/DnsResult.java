@@ -17,9 +17,10 @@ sealed interface DnsResult {
     /**
      * The query is to be forwarded upstream.
      *
+     * @param client the name of the client's service, or else its address
      * @param servers IP addresses of the name servers configured for the client's service; empty for the host's own
      */
-    record Forward(List<String> servers) implements DnsResult {}
+    record Forward(String client, List<String> servers) implements DnsResult {}
 
     /** The query is to be dropped, because the client is in none of the cluster's networks. */
     record Drop() implements DnsResult {}

@@ -43,10 +43,17 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     /**
      * A task or a standalone container that sends queries.
      *
+     * @param service empty if the caller is no known task
      * @param stack empty if the caller belongs to no stack
      * @param localGateway true if the caller has external connectivity through a network that is not the cluster's
      */
-    record Caller(List<NetworkZone> networks, String stack, boolean localGateway) {}
+    record Caller(List<NetworkZone> networks, String service, String stack, boolean localGateway) {
+
+        /** True if the caller may reach nothing outside its networks. */
+        boolean isConfined() {
+            return !localGateway && networks.stream().allMatch(NetworkZone::internal);
+        }
+    }
 
     private static final Pattern REVERSE_NAME = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
@@ -61,12 +68,13 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 .flatMap(network -> NetworkZone.of(network, routes).stream())
                 .toList();
         Map<String, Caller> callers = new HashMap<>();
-        BiConsumer<List<NetworkAddress>, String> addCaller = (addresses, stack) -> {
+        BiConsumer<List<NetworkAddress>, Route> addCaller = (addresses, route) -> {
             List<NetworkZone> visible = networks.stream().filter(network -> addresses.stream()
                     .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            addresses.forEach(address -> callers.put(address.getAddress(), new Caller(visible, stack, false)));
+            addresses.forEach(address -> callers.put(address.getAddress(),
+                    new Caller(visible, route.getServiceName(), route.getStack(), false)));
         };
-        Map<String, String> stackByServiceId = new HashMap<>();
+        Map<String, Route> routeByServiceId = new HashMap<>();
         Set<String> stackServices = new HashSet<>();
         for (AttachedContainer container : routes.stream()
                 .flatMap(route -> route.getContainers().getContainersList().stream()).toList()) {
@@ -74,18 +82,20 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                     .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
             container.getEndpointsList().forEach(
                     endpoint -> callers.put(endpoint.getAddress(),
-                            new Caller(visible, "", container.getLocalGateway())));
+                            new Caller(visible, "", "", container.getLocalGateway())));
         }
         for (Route route : routes) {
             Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
-                    .forEach(task -> addCaller.accept(task.getAddressesList(), route.getStack()));
+                    .forEach(task -> addCaller.accept(task.getAddressesList(), route));
+            if (!route.getServiceId().isEmpty()) {
+                routeByServiceId.put(route.getServiceId(), route);
+            }
             if (!route.getStack().isEmpty()) {
-                stackByServiceId.put(route.getServiceId(), route.getStack());
                 stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
             }
         }
         localTasks.forEach(task -> addCaller.accept(task.getAddressesList(),
-                stackByServiceId.getOrDefault(task.getServiceId(), "")));
+                routeByServiceId.getOrDefault(task.getServiceId(), Route.getDefaultInstance())));
         Map<String, List<String>> servers = new HashMap<>();
         localTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
                 .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
@@ -104,6 +114,18 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             }
         }
         return byStack;
+    }
+
+    /** Returns the addresses in internal networks whose containers also have another kind of network. */
+    public Set<String> unconfinedAddresses() {
+        Set<String> addresses = new HashSet<>();
+        callers.forEach((address, caller) -> {
+            if (!caller.isConfined() && caller.networks.stream().anyMatch(network -> network.internal()
+                    && AddressRange.parse(address).filter(network.range()::contains).isPresent())) {
+                addresses.add(address);
+            }
+        });
+        return addresses;
     }
 
     DnsResult lookUp(String clientAddress, String name) {
@@ -184,9 +206,10 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * could leak data.
      */
     private DnsResult resolveExternal(String clientAddress, Caller caller) {
-        return !caller.localGateway && caller.networks.stream().allMatch(NetworkZone::internal)
+        return caller.isConfined()
                 ? new DnsResult.NotFound()
-                : new DnsResult.Forward(servers.getOrDefault(clientAddress, List.of()));
+                : new DnsResult.Forward(caller.service.isEmpty() ? clientAddress : caller.service,
+                        servers.getOrDefault(clientAddress, List.of()));
     }
 
     /**
@@ -199,7 +222,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 ? known
                 : new Caller(AddressRange.parse(clientAddress).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
-                        .toList(), "", false);
+                        .toList(), "", "", false);
     }
 
     /** True if the address is in the mesh or in one of the cluster's networks. */

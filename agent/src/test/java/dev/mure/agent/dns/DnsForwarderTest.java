@@ -9,6 +9,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,14 +28,21 @@ class DnsForwarderTest {
             EventLoop loop = loops.next();
             byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.A);
             List<InetSocketAddress> servers = List.of(silent.address());
-            List<CompletableFuture<Optional<byte[]>>> pending =
-                    Stream.generate(() -> forwarder.forward(loop, servers, query, false)).limit(20).toList();
-            assertThat(forwarder.forward(loop, List.of(healthy.address()), query, false)).isCompletedWithValue(
-                    Optional.empty());
+            List<InetSocketAddress> working = List.of(healthy.address());
+            List<CompletableFuture<Optional<byte[]>>> pending = new ArrayList<>(
+                    Stream.generate(() -> forwarder.forward(loop, "a", servers, query, false)).limit(18).toList());
+            assertThat(forwarder.forward(loop, "a", working, query, false)).as("beyond its share")
+                    .isCompletedWithValue(Optional.empty());
+            pending.add(forwarder.forward(loop, "b", servers, query, false));
+            assertThat(forwarder.forward(loop, "b", working, query, false).get()).isPresent();
+            pending.add(forwarder.forward(loop, "b", servers, query, false));
+            assertThat(forwarder.forward(loop, "c", working, query, false)).as("beyond the limit")
+                    .isCompletedWithValue(Optional.empty());
+
             for (CompletableFuture<Optional<byte[]>> future : pending) {
                 assertThat(future.get()).isEmpty();
             }
-            assertThat(forwarder.forward(loop, List.of(healthy.address()), query, false).get()).isPresent();
+            assertThat(forwarder.forward(loop, "a", working, query, false).get()).isPresent();
         } finally {
             var _ = loops.shutdownGracefully();
         }

@@ -119,7 +119,7 @@ class DnsTableTest {
             case DnsResult.Addresses result -> String.join(" ", result.addresses());
             case DnsResult.Host host -> "is " + host.name();
             case DnsResult.NotFound _ -> "unknown";
-            case DnsResult.Forward(List<String> servers) -> "elsewhere" + String.join(",", servers);
+            case DnsResult.Forward(_, List<String> servers) -> "elsewhere" + String.join(",", servers);
             case DnsResult.Drop _ -> "silence";
         };
     }

@@ -15,6 +15,7 @@ public final class ConnectionLimiter {
     private static final int SOCKETS_PER_CONNECTION = 2;
 
     private final int maxSockets;
+    private final ServiceShares shares;
     private int sockets;
     private int openCount;
     /**
@@ -28,6 +29,7 @@ public final class ConnectionLimiter {
 
     public ConnectionLimiter(int maxConnections) {
         maxSockets = SOCKETS_PER_CONNECTION * maxConnections;
+        shares = new ServiceShares("sockets for connections", maxSockets, () -> sockets);
     }
 
     /** Counts a new connection. Returns false if the maximum is reached. */
@@ -40,15 +42,32 @@ public final class ConnectionLimiter {
         return true;
     }
 
-    /** Like {@link #tryAcquire}, but also returns false during shutdown. */
-    public synchronized boolean tryAcquireUnlessShuttingDown() {
-        return !shuttingDown && tryAcquire();
+    /** Counts a new connection to a service. Also returns false if the service has had its share. */
+    public synchronized boolean tryAcquire(String service) {
+        if (!shares.tryAcquire(service, SOCKETS_PER_CONNECTION)) {
+            return false;
+        }
+        if (!tryAcquire()) {
+            shares.release(service, SOCKETS_PER_CONNECTION);
+            return false;
+        }
+        return true;
+    }
+
+    /** Like {@link #tryAcquire(String)}, but also returns false during shutdown. */
+    public synchronized boolean tryAcquireUnlessShuttingDown(String service) {
+        return !shuttingDown && tryAcquire(service);
     }
 
     /** Records that a connection has reached its task, or has failed to reach any. */
     public synchronized void onConnectFinished() {
         connecting--;
         notifyAll();
+    }
+
+    public synchronized void release(String service) {
+        shares.release(service, SOCKETS_PER_CONNECTION);
+        release();
     }
 
     public synchronized void release() {

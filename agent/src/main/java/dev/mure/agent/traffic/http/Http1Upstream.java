@@ -148,7 +148,7 @@ final class Http1Upstream extends Upstream {
     private void markClosed() {
         state = State.CLOSED;
         timer.close();
-        pool.onConnectionClosed();
+        pool.onConnectionClosed(key);
     }
 
     @Override

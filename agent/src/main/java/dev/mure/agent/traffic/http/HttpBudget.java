@@ -3,6 +3,7 @@ package dev.mure.agent.traffic.http;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.connections.ProxyChannels;
+import dev.mure.agent.traffic.connections.ServiceShares;
 import io.netty.handler.codec.http.HttpRequest;
 import java.time.Duration;
 import java.util.Map;
@@ -32,9 +33,12 @@ final class HttpBudget {
         private final long limit;
         private final AtomicLong used = new AtomicLong();
 
+        private final ServiceShares shares;
+
         private Quota(String name, long limit) {
             this.name = name;
             this.limit = limit;
+            this.shares = new ServiceShares(name + " for domains", limit, used::get);
         }
 
         /** Takes the amount, or returns false if too little is left. */
@@ -96,11 +100,36 @@ final class HttpBudget {
         sharedLimiter.releaseHttpClient();
     }
 
-    boolean tryAcquireTaskConnection() {
-        return tryAcquireBoth(taskConnections, () -> sharedLimiter.tryAcquireSockets(1));
+    /** Attributes a request, whose cost is charged already, and the client's connection to a service. */
+    boolean tryAttribute(String service, long cost) {
+        if (!heap.shares.tryAcquire(service, cost)) {
+            return false;
+        }
+        if (!clients.shares.tryAcquire(service, 1)) {
+            heap.shares.release(service, cost);
+            return false;
+        }
+        return true;
     }
 
-    void releaseTaskConnection() {
+    void releaseAttributed(String service, long cost) {
+        heap.shares.release(service, cost);
+        clients.shares.release(service, 1);
+    }
+
+    boolean tryAcquireTaskConnection(String service) {
+        if (!taskConnections.shares.tryAcquire(service, 1)) {
+            return false;
+        }
+        if (!tryAcquireBoth(taskConnections, () -> sharedLimiter.tryAcquireSockets(1))) {
+            taskConnections.shares.release(service, 1);
+            return false;
+        }
+        return true;
+    }
+
+    void releaseTaskConnection(String service) {
+        taskConnections.shares.release(service, 1);
         taskConnections.release(1);
         sharedLimiter.releaseSockets(1);
     }

@@ -54,6 +54,7 @@ final class ProxyExchange {
     private final ResponseEditor editor;
     /** The amount charged to the budget; 0 if the budget had no room, or once it is released. */
     private long cost;
+    private boolean attributed;
     private State state = State.CONNECTING;
     private boolean connecting;
     private boolean requestComplete;
@@ -136,6 +137,11 @@ final class ProxyExchange {
     }
 
     private void forward() {
+        if (!proxy.budget.tryAttribute(site().route().getServiceName(), cost)) {
+            respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
+            return;
+        }
+        attributed = true;
         forwarded = new ForwardedRequest(request, hasBody, Objects.requireNonNull(route), client.connection.peerText());
         if (forwarded.protocol() == Domain.Protocol.H2C) {
             body.retainSent();
@@ -527,6 +533,10 @@ final class ProxyExchange {
     /** A pending connection attempt still references the request, and releases the cost itself. */
     private void releaseCost() {
         if (!connecting) {
+            if (attributed) {
+                proxy.budget.releaseAttributed(site().route().getServiceName(), cost);
+                attributed = false;
+            }
             proxy.budget.heap.release(cost);
             cost = 0;
         }

@@ -34,7 +34,7 @@ final class TaskConnector {
                 tried -> isWanted.getAsBoolean()
                         ? proxy.loadBalancer.select(site.domain(), tried, revisions, request.stickyTask)
                         : new Selection.Unavailable(),
-                (task, port) -> pool.acquire(task, port, request.protocol(), reuse)
+                (task, port) -> pool.acquire(site.route().getServiceName(), task, port, request.protocol(), reuse)
                         .whenComplete((_, failure) -> countIfRefused(task, request.visitor, failure)),
                 onResult);
     }

@@ -32,7 +32,7 @@ final class UpstreamPool {
     }
 
     /** Identified by the task and its port; the rest of the target may change. */
-    record Key(RouteTarget target, int port) {
+    record Key(String service, RouteTarget target, int port) {
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Key key && key.port == port && key.target.getTaskId().equals(target.getTaskId());
@@ -77,8 +77,9 @@ final class UpstreamPool {
         return dialer;
     }
 
-    CompletableFuture<Upstream> acquire(RouteTarget target, int port, Domain.Protocol protocol, Reuse reuse) {
-        Key key = new Key(target, port);
+    CompletableFuture<Upstream> acquire(String service, RouteTarget target, int port, Domain.Protocol protocol,
+            Reuse reuse) {
+        Key key = new Key(service, target, port);
         if (protocol == Domain.Protocol.H2C) {
             return openStream(key);
         }
@@ -105,7 +106,7 @@ final class UpstreamPool {
             return task.opening.thenCompose(_ -> openStream(key));
         }
         CompletableFuture<Upstream> first = dial(key).thenCompose(channel -> {
-            var _ = channel.closeFuture().addListener(_ -> onConnectionClosed());
+            var _ = channel.closeFuture().addListener(_ -> onConnectionClosed(key));
             Http2TaskConnection connection =
                     new Http2TaskConnection(channel, budget, task.streamLimit, limit -> task.streamLimit = limit);
             task.connections.add(connection);
@@ -124,26 +125,26 @@ final class UpstreamPool {
     }
 
     private CompletableFuture<Channel> dial(Key key) {
-        if (!budget.tryAcquireTaskConnection()) {
+        if (!budget.tryAcquireTaskConnection(key.service)) {
             return CompletableFuture.failedFuture(new IOException("this node has too many connections to tasks"));
         }
         return dialer.connectForRequests(loop, key.target, key.port).whenComplete((_, failure) -> {
             if (failure != null) {
-                onConnectionClosed();
+                onConnectionClosed(key);
             }
         });
     }
 
     /** Tests whether the task's node can be reached. Concurrent callers share one probe. */
     CompletableFuture<Boolean> isNodeReachable(RouteTarget target, int port) {
-        Key key = new Key(target, port);
+        Key key = new Key("", target, port);
         CompletableFuture<Boolean> probe = probes.computeIfAbsent(key, _ -> dialer.isNodeReachable(loop, target, port));
         var _ = probe.thenRun(() -> probes.remove(key, probe));
         return probe;
     }
 
-    void onConnectionClosed() {
-        budget.releaseTaskConnection();
+    void onConnectionClosed(Key key) {
+        budget.releaseTaskConnection(key.service);
     }
 
     /** Retains an idle connection, or returns false if it is not needed. */

@@ -58,7 +58,7 @@ public final class TcpProxy {
     public ChannelFuture createListener(Binding binding) {
         return new ServerBootstrap().group(loops)
                 .channel(serverChannelType)
-                .handler(new AcceptHandler())
+                .handler(new AcceptHandler(binding.port()))
                 .childOption(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -77,12 +77,19 @@ public final class TcpProxy {
      * Counts connections as they are accepted, so that all connections of a port are counted by the time it is closed.
      */
     private final class AcceptHandler extends ChannelInboundHandlerAdapter {
+        private final PublishedPort port;
+
+        AcceptHandler(PublishedPort port) {
+            this.port = port;
+        }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object connection) {
             Channel client = (Channel) connection;
-            if (connectionLimiter.tryAcquire()) {
-                var _ = client.closeFuture().addListener(_ -> connectionLimiter.release());
+            PortTable.Destination destination = loadBalancer.table().ports().get(port);
+            String service = destination == null ? "" : destination.route().getServiceName();
+            if (connectionLimiter.tryAcquire(service)) {
+                var _ = client.closeFuture().addListener(_ -> connectionLimiter.release(service));
                 context.fireChannelRead(connection);
             } else {
                 ProxyChannels.resetUnregistered(client);

@@ -190,7 +190,8 @@ public final class TunnelServer {
                 return;
             }
             // Count the connection now: until the task accepts it, nothing else would keep this process from exiting.
-            if (!connectionLimiter.tryAcquireUnlessShuttingDown()) {
+            String owner = "task " + request.getTaskId();
+            if (!connectionLimiter.tryAcquireUnlessShuttingDown(owner)) {
                 reject(context, new IOException("the agent of this node "
                         + (connectionLimiter.isShuttingDown()
                                 ? "is shutting down"
@@ -199,7 +200,7 @@ public final class TunnelServer {
             }
             if (request.getDatagramPort() != 0) {
                 connectionLimiter.onConnectFinished(); // Flows can be rerouted, so they do not count.
-                connectionLimiter.release();
+                connectionLimiter.release(owner);
                 startDatagramTunnel(context, request);
                 return;
             }
@@ -207,12 +208,12 @@ public final class TunnelServer {
                     .whenComplete((task, failure) -> {
                         if (failure == null && channel.isActive()) {
                             channel.attr(WANTS_NOTICE).set(request.getShutdownNotice());
-                            startRelay(channel, task);
+                            startRelay(channel, task, owner);
                             connectionLimiter.onConnectFinished();
                             return;
                         }
                         connectionLimiter.onConnectFinished();
-                        connectionLimiter.release();
+                        connectionLimiter.release(owner);
                         if (failure == null) {
                             ProxyChannels.close(task);
                         } else if (channel.isActive()) {
@@ -256,10 +257,10 @@ public final class TunnelServer {
             startIdleTimer(context);
         }
 
-        private void startRelay(Channel channel, Channel task) {
+        private void startRelay(Channel channel, Channel task, String owner) {
             channel.pipeline().remove(this);
             var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
-            var _ = TcpRelay.fromTunnel(channel, task).whenComplete((_, _) -> connectionLimiter.release())
+            var _ = TcpRelay.fromTunnel(channel, task).whenComplete((_, _) -> connectionLimiter.release(owner))
                     .thenRun(() -> {
                         ProxyChannels.close(task);
                         // Signal to the other agent that it may reuse the connection.

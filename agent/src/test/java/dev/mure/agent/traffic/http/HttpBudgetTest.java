@@ -13,6 +13,12 @@ class HttpBudgetTest {
     private final ConnectionLimiter publishedPorts = new ConnectionLimiter(descriptors.maxConnections());
     private final HttpBudget budget = new HttpBudget(descriptors, publishedPorts);
 
+    private int services;
+
+    private String anyService() {
+        return Integer.toString(services++);
+    }
+
     private static int exhaust(BooleanSupplier tryAcquire) {
         int count = 0;
         while (tryAcquire.getAsBoolean()) {
@@ -24,22 +30,22 @@ class HttpBudgetTest {
     @Test
     void aFloodOfDomainsLeavesSocketsToPublishedPorts() {
         assertThat(exhaust(budget::tryAcquireClient)).isEqualTo(800);
-        assertThat(exhaust(budget::tryAcquireTaskConnection)).isEqualTo(200);
-        assertThat(exhaust(publishedPorts::tryAcquire)).isEqualTo(100);
+        assertThat(exhaust(() -> budget.tryAcquireTaskConnection(anyService()))).isEqualTo(200);
+        assertThat(exhaust(() -> publishedPorts.tryAcquire(anyService()))).isEqualTo(100);
     }
 
     @Test
     void domainsGetOnlyTheSocketsThatPublishedPortsHaveLeft() {
-        assertThat(exhaust(publishedPorts::tryAcquire)).isEqualTo(600);
-        publishedPorts.release();
+        assertThat(exhaust(() -> publishedPorts.tryAcquire(anyService()))).isEqualTo(600);
+        publishedPorts.release("0");
 
-        assertThat(exhaust(budget::tryAcquireTaskConnection)).isEqualTo(2);
-        budget.releaseTaskConnection();
+        assertThat(exhaust(() -> budget.tryAcquireTaskConnection(anyService()))).isEqualTo(2);
+        budget.releaseTaskConnection("0");
         assertThat(exhaust(budget::tryAcquireClient)).isEqualTo(1);
         assertThat(publishedPorts.openCount()).isEqualTo(600);
         budget.releaseClient();
-        budget.releaseTaskConnection();
-        assertThat(exhaust(publishedPorts::tryAcquire)).isEqualTo(1);
+        budget.releaseTaskConnection("0");
+        assertThat(exhaust(() -> publishedPorts.tryAcquire(anyService()))).isEqualTo(1);
     }
 
     @Test
@@ -48,5 +54,28 @@ class HttpBudgetTest {
 
         assertThat(compressions).isPositive();
         assertThat(exhaust(() -> budget.heap.tryAcquire(ResponseCompressor.COST))).isGreaterThanOrEqualTo(compressions);
+    }
+
+    @Test
+    void oneServiceGetsNineTenthsOfEachBudgetAndAnotherTheRest() {
+        assertThat(exhaust(() -> budget.tryAcquireTaskConnection("hung"))).isEqualTo(180);
+        assertThat(exhaust(() -> budget.tryAcquireTaskConnection("other"))).isEqualTo(20);
+        for (int i = 0; i < 21; i++) {
+            budget.releaseTaskConnection("hung");
+        }
+        assertThat(exhaust(() -> budget.tryAcquireTaskConnection("hung"))).isEqualTo(1);
+
+        assertThat(exhaust(() -> budget.tryAttribute("hung", 1) && budget.tryAcquireClient())).isEqualTo(720);
+        assertThat(exhaust(() -> budget.tryAttribute("other", 1) && budget.tryAcquireClient())).isEqualTo(80);
+    }
+
+    @Test
+    void oneServiceLeavesATenthOfTheMemoryAndOfTheSocketsForPublishedPorts() {
+        long cost = Runtime.getRuntime().maxMemory() / 2 / 100 + 1;
+
+        assertThat(exhaust(() -> budget.tryAttribute("hung", cost) && budget.heap.tryAcquire(cost))).isEqualTo(90);
+        assertThat(budget.tryAttribute("other", cost)).isTrue();
+        assertThat(exhaust(() -> publishedPorts.tryAcquire("hung"))).isEqualTo(540);
+        assertThat(exhaust(() -> publishedPorts.tryAcquire("other"))).isEqualTo(60);
     }
 }

@@ -13,7 +13,9 @@ import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.v1.RequestCounts;
 import dev.mure.v1.RevisionRequests;
+import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import dev.mure.v1.Routes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -544,6 +547,32 @@ class HttpProxyTest extends HttpProxyFixture {
 
         await().atMost(TestDomain.TIMEOUT).ignoreExceptions()
                 .until(() -> small.exchange(request).endsWith("\r\n\r\na"));
+    }
+
+    @Test
+    void aHungServiceLeavesConnectionsToTheOthers() throws Exception {
+        TestNode node = cluster.node("small", TransparentReturnPath.NONE, new FileDescriptorBudget(800));
+        TestDomain small = new TestDomain(node);
+        Semaphore received = new Semaphore(0);
+        small.route.setServiceName("hung");
+        small.serve(rawTask("a", socket -> {
+            received.release();
+            socket.getInputStream().readAllBytes();
+        }));
+        node.routes
+                .accept(Routes.newBuilder().addChanged(Route.newBuilder().setServiceId("other").setServiceName("other")
+                        .addDomains(small.domain.clone().setPath("/other")).addTargets(echoTask(remote, "b"))).build())
+                .orElseThrow().join();
+
+        for (int i = 0; i < 120; i++) {
+            Socket socket = small.connect();
+            resources.add(socket);
+            write(socket, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            received.acquire(i < 90 ? 1 : 0);
+        }
+
+        assertThat(small.exchange("GET /other HTTP/1.0\r\nHost: localhost\r\n\r\n")).endsWith("\r\n\r\nb");
+        assertThat(received.availablePermits()).isZero();
     }
 
     @Test

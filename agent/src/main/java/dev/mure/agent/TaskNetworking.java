@@ -35,7 +35,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private static final Duration MEMBERSHIP_POLL_INTERVAL = Duration.ofMinutes(1);
     private static final Duration FIRST_POLL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration FIRST_ROUTES_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration FIREWALL_TIMEOUT = Duration.ofSeconds(2);
 
     private record Components(TaskRegistry tasks, IngressProxy ingress) {}
 
@@ -85,9 +89,12 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
                 HostCommandRunner.onHost(), engine);
         tunnels = new TunnelMonitor(nodeId);
         containers = engine.map(local -> local.newContainerWatcher(NodeNetworks.NETWORK_ID_LABEL,
-                this::updateDnsTable, dnsRelays::reconcile));
+                () -> {
+                    var _ = updateTables();
+                }, dnsRelays::reconcile));
         portRules = engine.map(_ -> new PortRules(HostCommandRunner.onHost(), nodeId,
                 networks::isInMesh, () -> components.orElseThrow().ingress));
+        portRules.ifPresent(rules -> networks.onKernelChanged(rules::refresh));
     }
 
     private int meshPort() {
@@ -142,8 +149,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     private CompletableFuture<Void> applyToNetworks(RouteTable table) {
         routes = table;
-        updateDnsTable();
-        return networks.apply(NetworkTable.of(table));
+        return updateTables();
     }
 
     /** Waits until DNS is about to listen, but only briefly, because the first routes may never be applied. */
@@ -196,8 +202,17 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
             attachments.add(new Attachment(networks.join(address, JOIN_TIMEOUT), address.getAddress()));
         }
         listenForDns();
-        updateDnsTable();
+        awaitFirewall(updateTables());
         return new NetworkAttachments(attachments, networks.nameServers());
+    }
+
+    /** The firewall takes a task with an internal network for confined until it knows the task's other networks. */
+    private static void awaitFirewall(CompletableFuture<Void> updated) throws InterruptedException {
+        try {
+            updated.get(FIREWALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            log.debug("Starting a task before the firewall is up to date", e);
+        }
     }
 
     /** Prepares a network for a container that is not a task, and returns the engine's name for the network. */
@@ -216,15 +231,17 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     }
 
     /**
-     * Rebuilds the DNS table. Includes this node's tasks, because they send queries before they appear in any route.
+     * Rebuilds the tables of DNS and the kernel. Includes this node's tasks, because they send queries before they appear in any route.
      */
-    private synchronized void updateDnsTable() {
+    private synchronized CompletableFuture<Void> updateTables() {
         RouteTable table = routes;
         // A container on this node sends queries before it has been reported to the managers.
         List<Route> allRoutes = new ArrayList<>(table.services().values());
         containers().ifPresent(local -> allRoutes.add(Route.newBuilder().setContainers(local).build()));
-        dnsServer.setTable(DnsTable.of(table.mesh(), allRoutes,
-                components.map(started -> started.tasks.networkedAssignments()).orElse(List.of())));
+        DnsTable names = DnsTable.of(table.mesh(), allRoutes,
+                components.map(started -> started.tasks.networkedAssignments()).orElse(List.of()));
+        dnsServer.setTable(names);
+        return networks.apply(NetworkTable.of(table, names.unconfinedAddresses()));
     }
 
     @Override

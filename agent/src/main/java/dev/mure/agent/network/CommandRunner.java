@@ -15,6 +15,11 @@ public interface CommandRunner {
      */
     String run(String input, List<String> command) throws IOException, InterruptedException;
 
+    /** Starts a command that runs until its standard input is closed, which also happens if this process is killed. */
+    default Process startMonitor(List<String> command) throws IOException {
+        throw new IOException(command.getFirst() + ": cannot be started here");
+    }
+
     /** True if the executable is installed on this host. */
     boolean isInstalled(String program);
 

@@ -122,7 +122,8 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
             conflict.ifPresentOrElse(reason -> rejected.put(network.getId(), reason), () -> accepted.add(network));
         }
         Mesh.Builder filteredMesh = table.mesh().toBuilder().clearNetworks().addAllNetworks(accepted);
-        return of(new NetworkTable(filteredMesh.build(), table.routes()), mesh, nodeNumber, meshDevice, rejected);
+        return of(new NetworkTable(filteredMesh.build(), table.routes(), table.unconfined()), mesh, nodeNumber,
+                meshDevice, rejected);
     }
 
     /**
@@ -165,7 +166,7 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
         VirtualIps virtualIps = VirtualIps.of(table);
         OverlayFirewall firewall = new OverlayFirewall(meshDevice, mesh, address, fallbackDnsAddress,
                 otherNodes.stream().map(node -> mesh.address(node.getNumber())).toList(), networks, bridges,
-                virtualIps);
+                virtualIps, table.unconfined());
         return new DataPath(address, fallbackDnsAddress,
                 otherNodes.stream().map(node -> peer(node, mesh, networks)).toList(),
                 List.copyOf(routes), bridges, firewall.render(), virtualIps.targets(), Map.copyOf(rejected));

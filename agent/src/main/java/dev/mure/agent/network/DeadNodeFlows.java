@@ -90,7 +90,7 @@ final class DeadNodeFlows implements AutoCloseable {
 
     private synchronized Set<String> readyNodeIds() {
         List<MeshNode> ready = routes.mesh().getReportsReadiness()
-                ? NetworkTable.of(routes).readyNodes()
+                ? NetworkTable.of(routes, Set.of()).readyNodes()
                 : routes.mesh().getNodesList();
         return ready.stream().map(MeshNode::getNodeId).collect(Collectors.toSet());
     }

@@ -16,6 +16,8 @@ public final class HostCommandRunner implements CommandRunner {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int MAX_REASON_CHARS = 300;
+    /** The command replaces the shell, and keeps its process id. */
+    private static final String UNTIL_END_OF_INPUT = "exec 3<&0; { read -r _ <&3; kill $$; } >/dev/null & exec \"$@\"";
 
     private final List<String> prefix;
 
@@ -47,7 +49,13 @@ public final class HostCommandRunner implements CommandRunner {
     }
 
     @Override
-    public String run(String input, List<String> command) throws IOException, InterruptedException {
+    public Process startMonitor(List<String> command) throws IOException {
+        ProcessBuilder builder = prepare(command).redirectError(ProcessBuilder.Redirect.DISCARD);
+        builder.command().addAll(0, List.of("/bin/sh", "-c", UNTIL_END_OF_INPUT, "sh"));
+        return builder.start();
+    }
+
+    private ProcessBuilder prepare(List<String> command) throws IOException {
         List<String> commandLine = new ArrayList<>();
         for (String program : prefix.isEmpty()
                 ? Stream.of(command.getFirst()).toList()
@@ -63,6 +71,12 @@ public final class HostCommandRunner implements CommandRunner {
         commandLine.addAll(command.subList(1, command.size()));
         ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().put("LC_ALL", "C");
+        return builder;
+    }
+
+    @Override
+    public String run(String input, List<String> command) throws IOException, InterruptedException {
+        ProcessBuilder builder = prepare(command);
         String name = String.join(" ", command);
         try {
             CommandResult result = CommandResult.run(builder, input, TIMEOUT);

@@ -16,12 +16,12 @@ import java.util.stream.Stream;
 /** Reconciles the kernel's interfaces, routes and sysctls with the data path, and leaves foreign ones untouched. */
 final class KernelConfigurator {
 
-    private static final Duration MAX_CACHE_AGE = Duration.ofSeconds(5);
     private static final String SYSCTLS_SCRIPT = ShellScripts.read(KernelConfigurator.class, "sysctls.sh");
 
     private final CommandRunner commands;
     private final NodeNetworks.Settings settings;
     private final String device;
+    private final Runnable onPeerResolved;
     private final NftablesTable nftables;
     private Optional<MeshLink> meshLink = Optional.empty();
     private Optional<Cached> cached = Optional.empty();
@@ -47,7 +47,9 @@ final class KernelConfigurator {
             List<HostNetworkState.HostRoute> conflictingRoutes,
             long startedNanos) {}
 
-    KernelConfigurator(CommandRunner commands, NodeNetworks.Settings settings) {
+    /** @param onPeerResolved called when a peer's host name has a new address */
+    KernelConfigurator(CommandRunner commands, NodeNetworks.Settings settings, Runnable onPeerResolved) {
+        this.onPeerResolved = onPeerResolved;
         this.commands = commands;
         this.settings = settings;
         this.device = settings.device();
@@ -95,9 +97,9 @@ final class KernelConfigurator {
      * targets of virtual IPs have changed and a full reconciliation ran recently; otherwise does nothing and returns
      * empty.
      */
-    Optional<Applied> updateVirtualIps(NetworkTable table) throws IOException, InterruptedException {
+    Optional<Applied> updateVirtualIps(NetworkTable table, Duration maxAge) throws IOException, InterruptedException {
         Optional<Cached> recent =
-                cached.filter(previous -> System.nanoTime() - previous.cachedNanos < MAX_CACHE_AGE.toNanos()
+                cached.filter(previous -> System.nanoTime() - previous.cachedNanos < maxAge.toNanos()
                         && previous.applied.table.mesh().equals(table.mesh())
                         && !previous.applied.table.isEquivalentTo(table));
         if (recent.isEmpty()) {
@@ -121,7 +123,8 @@ final class KernelConfigurator {
     private MeshLink meshLink() throws IOException {
         if (meshLink.isEmpty()) {
             meshLink = Optional
-                    .of(new MeshLink(commands, device, settings.port().getAsInt(), MeshKey.open(settings.keyFile())));
+                    .of(new MeshLink(commands, device, settings.port().getAsInt(), MeshKey.open(settings.keyFile()),
+                            onPeerResolved));
         }
         return meshLink.get();
     }

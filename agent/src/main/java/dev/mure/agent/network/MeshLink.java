@@ -33,13 +33,14 @@ final class MeshLink {
     private final String device;
     private final int port;
     private final MeshKey key;
-    private final PeerAddressResolver resolver = new PeerAddressResolver();
+    private final PeerAddressResolver resolver;
     private Optional<AppliedConfig> applied = Optional.empty();
 
     /** The configuration last applied to WireGuard, with the inputs whose change requires applying it again. */
     private record AppliedConfig(int interfaceIndex, List<String> hostAddresses, String config) {}
 
-    MeshLink(CommandRunner commands, String device, int port, MeshKey key) {
+    MeshLink(CommandRunner commands, String device, int port, MeshKey key, Runnable onPeerResolved) {
+        this.resolver = new PeerAddressResolver(onPeerResolved);
         this.commands = commands;
         this.device = device;
         this.port = port;
@@ -117,6 +118,11 @@ final class MeshLink {
         private record CacheEntry(Optional<NodeAddress> address, long refreshedNanos) {}
 
         private final Map<String, CacheEntry> cache = new ConcurrentHashMap<>();
+        private final Runnable onChange;
+
+        PeerAddressResolver(Runnable onChange) {
+            this.onChange = onChange;
+        }
 
         /** Returns the endpoint with an IP address as its host; empty if the name has not been resolved yet. */
         Optional<NodeAddress> resolve(String endpoint) {
@@ -146,9 +152,12 @@ final class MeshLink {
         private void lookUp(NodeAddress peer) {
             try {
                 InetSocketAddress first = peer.resolve().getFirst();
-                cache.put(peer.host(),
-                        new CacheEntry(Optional.of(new NodeAddress(first.getAddress().getHostAddress(), peer.port())),
-                                System.nanoTime()));
+                Optional<NodeAddress> address =
+                        Optional.of(new NodeAddress(first.getAddress().getHostAddress(), peer.port()));
+                CacheEntry previous = cache.put(peer.host(), new CacheEntry(address, System.nanoTime()));
+                if (previous == null || !previous.address.equals(address)) {
+                    onChange.run();
+                }
             } catch (UnknownHostException e) {
                 return; // Keep the cached address.
             }

@@ -10,15 +10,24 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** A snapshot of the mesh and the routes that the managers sent. */
-public record NetworkTable(Mesh mesh, List<Route> routes) {
+/**
+ * A snapshot of the mesh and the routes that the managers sent.
+ *
+ * @param unconfined the addresses in internal networks whose containers also have another kind of network. The engine
+ *     may give such a container its default route through the internal one
+ */
+public record NetworkTable(Mesh mesh, List<Route> routes, Set<String> unconfined) {
 
     public NetworkTable {
         routes = List.copyOf(routes);
     }
 
-    public static NetworkTable of(RouteTable table) {
-        return new NetworkTable(table.mesh(), List.copyOf(table.services().values()));
+    public NetworkTable(Mesh mesh, List<Route> routes) {
+        this(mesh, routes, Set.of());
+    }
+
+    public static NetworkTable of(RouteTable table, Set<String> unconfined) {
+        return new NetworkTable(table.mesh(), List.copyOf(table.services().values()), unconfined);
     }
 
     /** Returns the nodes that are expected to respond; none if the manager is too old to tell. */
@@ -56,6 +65,7 @@ public record NetworkTable(Mesh mesh, List<Route> routes) {
 
     /** True if both tables result in the same network configuration. Most route changes affect only published ports. */
     boolean isEquivalentTo(NetworkTable other) {
-        return mesh.equals(other.mesh) && VirtualIps.of(this).equals(VirtualIps.of(other));
+        return mesh.equals(other.mesh) && unconfined.equals(other.unconfined)
+                && VirtualIps.of(this).equals(VirtualIps.of(other));
     }
 }

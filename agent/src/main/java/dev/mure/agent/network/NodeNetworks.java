@@ -33,8 +33,9 @@ public final class NodeNetworks implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(NodeNetworks.class);
 
-    /** Bounds how long the rules stay missing after a firewall reload has flushed them. */
-    private static final Duration KERNEL_RESYNC_INTERVAL = Duration.ofSeconds(5);
+    /** For the changes that the {@link KernelWatcher} cannot see, such as those of legacy iptables. */
+    private static final Duration KERNEL_RESYNC_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration UNWATCHED_RESYNC_INTERVAL = Duration.ofSeconds(5);
     private static final String NOT_SENT = "the managers have not sent it to this node yet";
     private static final Duration ENGINE_RESYNC_INTERVAL = Duration.ofSeconds(15);
 
@@ -63,6 +64,8 @@ public final class NodeNetworks implements AutoCloseable {
     private final Optional<EngineBridges> bridges;
     private final NetworkReadiness readiness;
     private final KernelConfigurator kernel;
+    private final KernelWatcher watcher;
+    private volatile Runnable kernelListener = () -> {};
     private final Optional<NetworkMonitor> monitor;
     private final Optional<DeadNodeFlows> deadNodeFlows;
     private Optional<ReconcileLoop> monitorLoop = Optional.empty();
@@ -95,7 +98,11 @@ public final class NodeNetworks implements AutoCloseable {
         this.engine = engine;
         this.bridges = engine.map(EngineBridges::new);
         this.readiness = new NetworkReadiness(settings, commands, engine);
-        this.kernel = new KernelConfigurator(commands, settings);
+        this.kernel = new KernelConfigurator(commands, settings, this::onContainersChanged);
+        this.watcher = new KernelWatcher(commands, () -> {
+            onContainersChanged();
+            kernelListener.run();
+        });
         this.deadNodeFlows = engine.map(local -> new DeadNodeFlows(commands, local::processesByAddress));
         this.monitor = engine.map(local -> new NetworkMonitor(commands, settings.device(), local::bridges));
     }
@@ -153,9 +160,7 @@ public final class NodeNetworks implements AutoCloseable {
                 .equals(desired.mesh().getNetworksList())
                 && hasSameNumber(current, desired)).isPresent();
         table = Optional.of(desired);
-        Loops running = loops.orElseGet(
-                () -> new Loops(ReconcileLoop.start("networks", KERNEL_RESYNC_INTERVAL, this::reconcileKernel),
-                        ReconcileLoop.start("networks-of-engine", ENGINE_RESYNC_INTERVAL, this::reconcileEngine)));
+        Loops running = loops.orElseGet(this::startLoops);
         loops = Optional.of(running);
         CompletableFuture<Void> done = running.kernel.nextPass();
         if (!sameNetworks) {
@@ -165,6 +170,21 @@ public final class NodeNetworks implements AutoCloseable {
         tableUpdated = new CompletableFuture<>();
         previousSignal.complete(null);
         return done;
+    }
+
+    private Loops startLoops() {
+        watcher.start();
+        return new Loops(ReconcileLoop.start("networks", this::kernelResyncInterval, this::reconcileKernel),
+                ReconcileLoop.start("networks-of-engine", ENGINE_RESYNC_INTERVAL, this::reconcileEngine));
+    }
+
+    private Duration kernelResyncInterval() {
+        return watcher.isWatching() ? KERNEL_RESYNC_INTERVAL : UNWATCHED_RESYNC_INTERVAL;
+    }
+
+    /** Sets the listener for changes that may have removed the agent's other rules too. It must not block. */
+    public void onKernelChanged(Runnable listener) {
+        kernelListener = listener;
     }
 
     /** Ends the containers' connections to tasks that these routes have replaced, once their node is dead. */
@@ -179,7 +199,7 @@ public final class NodeNetworks implements AutoCloseable {
         NetworkTable desired = table.orElseThrow();
         boolean fullReconcile = needsFullReconcile.getAndSet(false);
         Optional<KernelConfigurator.Applied> fastResult =
-                fullReconcile ? Optional.empty() : kernel.updateVirtualIps(desired);
+                fullReconcile ? Optional.empty() : kernel.updateVirtualIps(desired, kernelResyncInterval());
         List<HostNetworkState.HostRoute> previous =
                 applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of());
         KernelConfigurator.Applied result = fastResult.isPresent() ? fastResult.get() : kernel.reconcile(desired);
@@ -346,6 +366,7 @@ public final class NodeNetworks implements AutoCloseable {
 
     private synchronized void stop() {
         stopped = true;
+        watcher.close();
         monitorLoop.ifPresent(ReconcileLoop::close);
         deadNodeFlows.ifPresent(DeadNodeFlows::close);
         loops.ifPresent(running -> {

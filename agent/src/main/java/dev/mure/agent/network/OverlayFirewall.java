@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,10 +24,11 @@ import java.util.stream.Stream;
  * @param peerAddresses the mesh addresses of the other nodes
  * @param networks all networks of the cluster
  * @param bridges the networks in which this node has a range
+ * @param unconfined as in {@link NetworkTable}
  */
 record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String fallbackDnsAddress,
         List<String> peerAddresses,
-        List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtualIps) {
+        List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtualIps, Set<String> unconfined) {
 
     static final String TABLE = "mure";
 
@@ -59,7 +61,8 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
      * <li>{@code pre} and {@code out} DNAT packets from containers and from the node itself to tasks.
      * <li>{@code guard} allows only traffic within one network, and marks the packets that Docker must not drop.
      *     Everything else, including published ports, is left to the user's own rules.
-     * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop.
+     * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop. It refuses other connections to this node from internal networks and from the containers of other nodes.
+     * <li>{@code other_nodes} keeps containers from the mesh addresses of other nodes, except for DNS and published ports.
      * <li>{@code post} preserves source addresses that Docker would masquerade.
      * </ul>
      */
@@ -71,7 +74,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
               ip saddr $mesh_range iifname . ip saddr != @from drop; }
              chain pre { type nat hook prerouting priority -110;
               ip saddr . ip daddr @same ip daddr vmap @services
-              ip saddr @nets ip daddr $second_server goto names
+              ip saddr @nets ip daddr $second_server meta l4proto { tcp, udp } th dport 53 goto names
               ip saddr @attached ip daddr @gateways meta l4proto { tcp, udp } th dport 53 goto own_names
               ip saddr @attached ip daddr != @nets meta l4proto { tcp, udp } th dport 53 goto own_names; }
              chain own_names { dnat to $own_address; }
@@ -80,11 +83,20 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
              chain refuse { meta l4proto tcp reject with tcp reset
               reject; }
              chain asked { type filter hook input priority mangle;
-              ip saddr @nets ip daddr $own_address meta l4proto { tcp, udp } th dport 53 meta mark set meta mark | $own_mark; }
+              ip saddr @nets ip daddr $own_address meta l4proto { tcp, udp } th dport 53 goto allow
+              iifname "lo" accept
+              ct state != new accept
+              tcp flags & (syn | ack) != syn accept
+              iifname $mesh_device ip saddr @nets goto refuse
+              ip saddr @internal ip saddr != @unconfined goto refuse; }
+             chain other_nodes { ct status dnat return
+              ip saddr @nets meta l4proto { tcp, udp } th dport 53 return
+              goto refuse; }
              chain unserved { type filter hook output priority -90;
               ip daddr @virtual goto refuse; }
              chain allow { meta mark set meta mark | $own_mark accept; }
              chain guard { type filter hook forward priority -10;
+              oifname $mesh_device ip daddr $mesh_range ct state new jump other_nodes
               ip saddr != @nets ip daddr != @nets accept
               oifname $mesh_device tcp flags syn tcp option maxseg size set rt mtu
               ip daddr @virtual goto refuse
@@ -93,13 +105,13 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
               oifname $mesh_device ip daddr $mesh_range ct state established,related goto allow
               ip saddr @nets ip daddr $mesh_range meta l4proto { tcp, udp } th dport 53 goto allow
               ct state established,related accept
-              ip saddr @internal goto refuse
+              ip saddr @internal ip saddr != @unconfined goto refuse
               ct status dnat ct original ip daddr != @nets accept
               ip daddr @nets goto refuse; }
              chain post { type nat hook postrouting priority 90;
               ip saddr . ip daddr @self masquerade
               ip saddr . ip daddr @same snat to ip saddr
-              ip saddr @nets ip daddr $mesh_range snat to ip saddr
+              ip saddr @nets ip daddr $mesh_range meta l4proto { tcp, udp } th dport 53 snat to ip saddr
               ct status dnat oifname $mesh_device masquerade; }
             """;
 
@@ -111,7 +123,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         VirtualIps services = new VirtualIps(Map.of(network.virtualIps().address(1),
                 List.of(network.nodeSubnet(1).address(2), network.nodeSubnet(2).address(2))));
         return new OverlayFirewall(NodeNetworks.MESH_INTERFACE, mesh, mesh.address(1), mesh.address(9),
-                List.of(mesh.address(2), mesh.address(3)), List.of(network), List.of(bridge), services);
+                List.of(mesh.address(2), mesh.address(3)), List.of(network), List.of(bridge), services, Set.of());
     }
 
     String render() {
@@ -138,21 +150,22 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         return set("nets", "ipv4_addr", true, networks.stream().map(network -> network.range().toString()))
                 + set("virtual", "ipv4_addr", true, networks.stream().map(network -> network.virtualIps().toString()))
                 + set("internal", "ipv4_addr", true, ranges(Bridge::internal, Bridge::range))
+                + set("unconfined", "ipv4_addr", false, onThisNode(unconfined))
                 + set("attached", "ipv4_addr", true, ranges(Bridge::attachable, Bridge::dynamicRange))
                 + set("gateways", "ipv4_addr", false, bridges.stream().filter(Bridge::attachable).map(Bridge::gateway))
                 + set("same", "ipv4_addr . ipv4_addr", true,
                         networks.stream().map(network -> network.range() + " . " + network.range()))
                 + set("from", "ifname . ipv4_addr", true, allowedSources)
-                + set("self", "ipv4_addr . ipv4_addr", false, localTargets().map(task -> task + " . " + task));
+                + set("self", "ipv4_addr . ipv4_addr", false,
+                        onThisNode(virtualIps.targets()).map(task -> task + " . " + task));
     }
 
     private Stream<String> ranges(Function<Bridge, Boolean> filter, Function<Bridge, AddressRange> range) {
         return bridges.stream().filter(filter::apply).map(bridge -> range.apply(bridge).toString());
     }
 
-    /** Returns the tasks on this node, which a virtual IP can route back to themselves. */
-    private Stream<String> localTargets() {
-        return virtualIps.targets().stream()
+    private Stream<String> onThisNode(Set<String> addresses) {
+        return addresses.stream()
                 .filter(task -> AddressRange.parse(task)
                         .filter(taskAddress -> bridges.stream()
                                 .anyMatch(bridge -> bridge.nodeRange().contains(taskAddress)))

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -58,6 +59,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     private volatile Optional<RouteTable> routes = Optional.empty();
     private volatile Optional<PortFirewall> applied = Optional.empty();
     private long appliedNanos;
+    private final AtomicBoolean refreshRequested = new AtomicBoolean();
     private final AtomicInteger repairs = new AtomicInteger();
     /** True if the last attempt to install the forwarding rules failed. Each refresh makes another one. */
     private boolean forwardingFailed;
@@ -99,6 +101,12 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         reconciler.trigger();
     }
 
+    /** Schedules the reinstallation of the rules, because they may have been removed. */
+    public void refresh() {
+        refreshRequested.set(true);
+        reconciler.trigger();
+    }
+
     @Override
     public boolean isActive() {
         return applied.filter(PortFirewall::returnPath).isPresent();
@@ -135,7 +143,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
                 lock.close();
             }
             applied = Optional.of(desired);
-        } else if (!desired.isEmpty() && (changed || needsRefresh()) && lock.tryAcquire()) {
+        } else if (!desired.isEmpty() && (needsRefresh() || changed) && lock.tryAcquire()) {
             if (desired.returnPath()) {
                 ensureReturnPath();
             }
@@ -174,7 +182,8 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * all tables.
      */
     private boolean needsRefresh() {
-        return closing || System.nanoTime() - appliedNanos >= REFRESH_INTERVAL.toNanos();
+        return refreshRequested.getAndSet(false) || closing
+                || System.nanoTime() - appliedNanos >= REFRESH_INTERVAL.toNanos();
     }
 
     /** True if the table exists, even if an earlier agent created it. */

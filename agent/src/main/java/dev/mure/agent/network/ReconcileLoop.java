@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,19 +24,24 @@ final class ReconcileLoop implements AutoCloseable {
     }
 
     private final Reconciler reconciler;
-    private final Duration resyncInterval;
+    private final Supplier<Duration> resyncInterval;
     private final Thread thread;
     private List<CompletableFuture<Void>> waiters = new ArrayList<>();
     private boolean triggered;
     private volatile String lastError = "";
 
-    private ReconcileLoop(String name, Duration resyncInterval, Reconciler reconciler) {
+    private ReconcileLoop(String name, Supplier<Duration> resyncInterval, Reconciler reconciler) {
         this.reconciler = reconciler;
         this.resyncInterval = resyncInterval;
         this.thread = Thread.ofVirtual().name(name).unstarted(this::run);
     }
 
     static ReconcileLoop start(String name, Duration resyncInterval, Reconciler reconciler) {
+        return start(name, () -> resyncInterval, reconciler);
+    }
+
+    /** @param resyncInterval queried after each pass */
+    static ReconcileLoop start(String name, Supplier<Duration> resyncInterval, Reconciler reconciler) {
         ReconcileLoop loop = new ReconcileLoop(name, resyncInterval, reconciler);
         loop.thread.start();
         return loop;
@@ -62,7 +68,7 @@ final class ReconcileLoop implements AutoCloseable {
 
     private void run() {
         try {
-            Duration delay = resyncInterval;
+            Duration delay = resyncInterval.get();
             while (true) {
                 List<CompletableFuture<Void>> batch = awaitTrigger(delay);
                 String error = runPass();
@@ -71,7 +77,7 @@ final class ReconcileLoop implements AutoCloseable {
                 } else {
                     requeue(batch);
                 }
-                delay = error.isEmpty() ? resyncInterval : RETRY_DELAY;
+                delay = error.isEmpty() ? resyncInterval.get() : RETRY_DELAY;
                 recordResult(error);
             }
         } catch (InterruptedException e) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,6 +63,8 @@ class NodeNetworksTest {
     private static final String BOTH2_SHOP = "10.64.1.101";
     private static final String BACK3 = "10.64.65.130";
 
+    private static final int PROGRAM_PORT = 9100;
+
     private static TestLan lan;
     private static Mesh mesh = Mesh.getDefaultInstance();
     private static List<String> before = List.of();
@@ -70,7 +73,8 @@ class NodeNetworksTest {
     static void start() throws Exception {
         lan = TestLan.startOrSkip(3);
         for (TestHost host : lan.hosts()) {
-            host.listenOnDnsPort();
+            host.listen(53);
+            host.listen(PROGRAM_PORT);
         }
         createForeignResources();
         before = lan.networkState();
@@ -152,7 +156,7 @@ class NodeNetworksTest {
 
     private static void apply(Route webRoute) throws Exception {
         for (TestHost host : lan.hosts()) {
-            apply(host, new NetworkTable(mesh, List.of(webRoute)));
+            apply(host, new NetworkTable(mesh, List.of(webRoute), Set.of(BOTH2_BACK)));
         }
     }
 
@@ -243,6 +247,31 @@ class NodeNetworksTest {
         String outside = lan.host(1).address();
         assertThat(lan.host(2).request("shop2", outside, 53)).isPresent();
         assertThat(lan.host(2).request("back2", outside, 53)).isEmpty();
+        assertThat(lan.host(2).docker("exec", "both2", "busybox", "ip", "route")).contains("default via 10.64.65.1");
+        assertThat(lan.host(2).request("both2", outside, 53)).as("with an ordinary network too").isPresent();
+    }
+
+    @Test
+    void anInternalNetworkReachesNothingOnItsNodeButDns() throws Exception {
+        TestHost host = lan.host(2);
+        for (String address : List.of(host.address(), "10.64.65.1", "10.127.240.2")) {
+            assertThat(host.request("back2", address, PROGRAM_PORT)).as(address).isEmpty();
+            assertThat(host.request("both2", address, PROGRAM_PORT)).as("with an ordinary network, %s", address)
+                    .isPresent();
+        }
+        assertThat(host.request("back2", "10.127.240.2", 53)).isPresent();
+    }
+
+    @Test
+    void containersReachNoProgramOfAnotherNodeThroughTheMesh() throws Exception {
+        TestHost host = lan.host(1);
+        assertThat(TestHost.requestVia(List.of("ip", "netns", "exec", host.name()), "10.127.240.2", PROGRAM_PORT))
+                .as("the node itself").isPresent();
+        for (String address : List.of("10.127.240.2", "10.127.255.254", "10.64.1.1")) {
+            assertThat(host.request("shop1", address, PROGRAM_PORT)).as(address).isEmpty();
+            assertThat(host.request("mine", address, PROGRAM_PORT)).as("without a network, %s", address).isEmpty();
+        }
+        assertThat(lan.host(3).request("back3", "10.64.65.1", PROGRAM_PORT)).isEmpty();
     }
 
     @Test

@@ -155,7 +155,7 @@ class PortRulesTest {
 
     @Test
     void publishedPortsReachTasksWhileTheAgentIsDown() throws Exception {
-        host.listenOnDnsPort();
+        host.listen(53);
         String _ = host.run("iptables", "-I", "INPUT", "-p", "tcp", "--dport", "8082", "-j", "REJECT", "--reject-with",
                 "tcp-reset");
         List<String> before = host.networkState();

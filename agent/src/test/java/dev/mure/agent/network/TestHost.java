@@ -161,9 +161,9 @@ final class TestHost {
     }
 
     /** Starts an HTTP server on the host's port 53, in place of a DNS server. */
-    void listenOnDnsPort() throws IOException {
+    void listen(int port) throws IOException {
         servers.add(new ProcessBuilder("ip", "netns", "exec", namespace, "sh", "-c", SERVER_SCRIPT, namespace,
-                directory.resolve("www").toString(), "53").start());
+                directory.resolve("www").toString(), Integer.toString(port)).start());
     }
 
     /**

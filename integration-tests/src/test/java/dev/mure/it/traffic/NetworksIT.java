@@ -205,6 +205,42 @@ class NetworksIT {
     }
 
     @Test
+    void anInternalNetworkIsClosedToItsNodeButItsPortStaysPublished() {
+        mure.run("network", "create", "--internal", "closed").succeeded();
+        mure.run("network", "create", "open").succeeded();
+        String create = "mure service create --update-monitor 1s --constraint node.hostname==";
+        mure.type(create + "a1 --name inner --network closed --publish 8083:6379 redis:3.0.6").succeeded();
+        mure.type(create + "a2 --name sealed --network closed redis:3.0.6").succeeded();
+        mure.type(create + "a2 --name mixed --network closed --network open redis:3.0.6").succeeded();
+        String node = HOSTS.network().host("a2").address();
+        awaitPong(cluster.agent("a2"), 8083);
+
+        assertThat(ping("sealed", "inner")).isEqualTo("PONG");
+        assertPortIsClosedOnlyToSealed(node);
+        cluster.agent("a2").terminate();
+        awaitPong(cluster.agent("a2"), 8083);
+        assertPortIsClosedOnlyToSealed(node);
+        assertThat(pingOnSecondHost("sealed", "inner", 6379)).isEqualTo("PONG");
+
+        cluster.agent("a2").start();
+        cluster.awaitReady();
+        mure.run("service", "rm", "inner", "sealed", "mixed").succeeded();
+        mure.run("network", "rm", "closed", "open").succeeded();
+    }
+
+    private static void assertPortIsClosedOnlyToSealed(String node) {
+        assertThat(pingOnSecondHost("sealed", node, 8083)).contains("Connection refused");
+        assertThat(pingOnSecondHost("mixed", node, 8083)).isEqualTo("PONG");
+    }
+
+    /** Uses the engine, which works without the agent. */
+    private static String pingOnSecondHost(String service, String host, int port) {
+        return SystemCommand.run(List.of("sh", "-c",
+                "docker -H $0 exec $(docker -H $0 ps -q -f name=$1) redis-cli -h $2 -p $3 PING 2>&1 || true",
+                "unix://" + HOSTS.engine("a2").socket(), service, host, Integer.toString(port)));
+    }
+
+    @Test
     void preservesTheClientAddress() {
         mure.run("network", "create", "front").succeeded();
         mure.run("service", "create", "--name", "seen", "--mode", "global", "--network", "front", "--publish",

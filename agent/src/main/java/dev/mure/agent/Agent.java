@@ -158,7 +158,9 @@ final class Agent {
     }
 
     void run() throws WrongClusterException, EnrolmentRejectedException, IOException, InterruptedException {
-        runtime.countFailedChecksFrom(Instant.MAX);
+        if (!restart.hasPredecessor()) {
+            runtime.countFailedChecksFrom(Instant.MAX);
+        }
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         try (runtime;
@@ -281,7 +283,9 @@ final class Agent {
         try {
             boolean _ = session.awaitFirstSession(Duration.ofNanos(Long.MAX_VALUE));
             networks.awaitDns();
-            runtime.countFailedChecksFrom(Instant.now());
+            if (!runtime.countsFailedCheck(Instant.now())) {
+                runtime.countFailedChecksFrom(Instant.now());
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

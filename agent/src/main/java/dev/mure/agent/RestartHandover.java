@@ -83,6 +83,11 @@ final class RestartHandover implements RouteListener {
         successor.start();
     }
 
+    /** True while a predecessor serves. */
+    boolean hasPredecessor() {
+        return !takenOver.isDone();
+    }
+
     void setProgress(Progress latest) {
         progress = latest;
     }

@@ -110,6 +110,7 @@ class RestartHandoverTest {
 
         assertThat(bind(next, transport).cause()).isNull();
         assertThat(acknowledged).isNotDone();
+        assertThat(next.hasPredecessor()).isTrue();
         next.setProgress(() -> SuccessorState.LISTENING);
 
         assertThat(relieved.get()).isTrue();

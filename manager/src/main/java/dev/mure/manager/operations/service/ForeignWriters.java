@@ -160,11 +160,12 @@ public final class ForeignWriters {
             String danger =
                     use.describe() + " is in use by " + owner + " on " + nodes.getFirst().getName() + ", and service "
                             + use.client().name()
-                            + " would be a second database on the same files, which can destroy them: " + remedy;
-            if (use.isPath()) {
-                return Optional.of(danger);
+                            + " would be a second database on the same files, which can destroy them";
+            // The other stack may be borrowing this one's volume, which has outlasted 'stack rm'.
+            if (use.isPath() || other.isExternal()) {
+                return Optional.of(use.isPath() ? danger + ": " + remedy : danger);
             }
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, danger);
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, danger + ": " + remedy);
         }
         boolean shares = other.isClaimed() && !other.stack().equals(use.stack()) && (!use.isPath()
                 || state.nodes().stream().anyMatch(node -> use.client().mayRunOn(node) && other.client().mayRunOn(node)

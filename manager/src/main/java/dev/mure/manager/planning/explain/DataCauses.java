@@ -349,7 +349,7 @@ public final class DataCauses {
             for (DataUse use : uses) {
                 for (DataUse other : usesBySource().getOrDefault(use.mount().getSource(), List.of())) {
                     for (Node node : use.nodesOfFirstDatabase(state, other)) {
-                        if (node.getId().equals(task.getNodeId())) {
+                        if (node.getId().equals(task.getNodeId()) && !other.isExternal()) {
                             return Optional.of(new Cause(ProblemKind.SECOND_DATABASE, Urgency.URGENCY_NOTE,
                                     other.client().name() + " runs the same image on " + use.describe() + " on "
                                             + node.getName(),

@@ -5,6 +5,7 @@ import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A service's use of a named volume or a writable directory, for telling whether two stacks share data.
@@ -57,6 +59,10 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
                 && (isPath() || StackLabel.stackOf(mount.getVolumeOptions().getLabelsList()).isPresent());
     }
 
+    public boolean isExternal() {
+        return stack().isPresent() && !isClaimed();
+    }
+
     public boolean hasSameRepository(String image) {
         return ImageName.parse(image).hasSameRepository(ImageName.parse(client.task().getContainer().getImage()));
     }
@@ -67,7 +73,7 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
         boolean sameDatabase = isClaimed() && !stack().equals(other.stack()) && mayBeDatabase() && other.mayBeDatabase()
                 && mount.getSource().equals(other.mount.getSource())
                 && mount.getVolumeOptions().getSubpath().equals(other.mount.getVolumeOptions().getSubpath())
-                && other.hasSameRepository(client.task().getContainer().getImage())
+                && other.hasSameRepository(client.task().getContainer().getImage()) && program().equals(other.program())
                 && other.client.revision().getImageDetails().getVolumesList().stream()
                         .anyMatch(declared -> BindSources.normalize(declared).equals(target));
         List<Node> nodes = new ArrayList<>();
@@ -79,6 +85,12 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
             }
         }
         return nodes;
+    }
+
+    /** Tells a database from a tool in the same image, such as a loop that dumps it. */
+    private List<String> program() {
+        ContainerSpec container = client.task().getContainer();
+        return Stream.concat(container.getCommandList().stream(), container.getArgsList().stream().limit(1)).toList();
     }
 
     private boolean mayBeDatabase() {

@@ -95,12 +95,14 @@ class SharingBetweenStacksTest extends DeployerFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"image", "read-only", "path", "subpath", "job", "domain", "no replicas", "nodes"})
+    @ValueSource(
+            strings = {"image", "command", "read-only", "path", "subpath", "job", "domain", "no replicas", "nodes"})
     void anyOtherUseOfTheVolumeWarnsOnce(String difference) throws RejectedException {
         deployShop(Mount.Type.VOLUME);
         StackSpec.Builder copy = stack("copy", difference.equals("image") ? "backup:1" : "db:1", Mount.Type.VOLUME);
         ServiceSpec.Builder spec = copy.getServicesBuilder(0).getSpecBuilder();
         switch (difference) {
+            case "command" -> spec.getTaskBuilder().getContainerBuilder().addArgs("dump");
             case "read-only" -> mountOf(spec).setReadOnly(true);
             case "path" -> mountOf(spec).setTarget("/old");
             case "subpath" -> mountOf(spec).getVolumeOptionsBuilder().setSubpath("copy");
@@ -124,6 +126,13 @@ class SharingBetweenStacksTest extends DeployerFixture {
 
         assertThat(deploy(copy)).isEmpty();
         assertThat(deploy(stack("shop", "db:2", Mount.Type.VOLUME))).isEmpty();
+        reportImageVolume("copy_db");
+        assertThat(explain()).isEmpty();
+
+        shop.remove();
+        shop.advance(25);
+        deploy(stack("shop", "db:2", Mount.Type.VOLUME));
+        assertThat(shop.runningImages()).isEqualTo("copy_db=db:1 db=db:2");
     }
 
     @Test

@@ -72,10 +72,10 @@ final class NftablesTable {
     private void install(String table) throws IOException, InterruptedException {
         if (matchesSockets) {
             try {
-                String _ = commands.run(table + OverlayFirewall.ABSENT_DNS_RULES, List.of("nft", "-f", "-"));
+                String _ = commands.run(table + OverlayFirewall.SOCKET_RULES, List.of("nft", "-f", "-"));
                 return;
             } catch (IOException e) {
-                log.debug("Installing the table without the rules for an absent DNS server", e);
+                log.debug("Installing the table without the rules that match sockets", e);
             }
         }
         String _ = commands.run(table, List.of("nft", "-f", "-"));

@@ -16,7 +16,9 @@ class KernelEventsTest {
             true  | create chain ip filter DOCKER-USER
             true  | delete rule ip filter DOCKER-USER handle 2
             true  | delete rule inet filter input handle 7
+            true  | delete rule inet own incoming handle 7
             false | delete rule ip nat DOCKER handle 12
+            false | delete rule ip filter f2b-sshd handle 12
             true  | # ERROR: We lost some netlink events!
             true  | Deleted 2: mure-wg: <POINTOPOINT,NOARP> mtu 1420
             true  | 2: mure-wg: <POINTOPOINT,NOARP> mtu 1420 qdisc noqueue state DOWN

@@ -262,6 +262,20 @@ class NodeNetworksTest {
         assertThat(host.request("back2", "10.127.240.2", 53)).isPresent();
     }
 
+    /** The agent keeps the flows of published UDP ports for longer than conntrack does. */
+    @Test
+    void aLateReplyFromAnInternalNetworkReachesTheSocketThatAwaitsIt() throws Exception {
+        TestHost host = lan.host(2);
+        String pid = host.docker("inspect", "-f", "{{.State.Pid}}", "back2").strip();
+        String open =
+                "use IO::Socket::INET; $s = IO::Socket::INET->new(Proto => 'udp', LocalPort => %d, PeerAddr => '%s');";
+        String reply = open.formatted(5000, "10.64.65.1:40000") + "$s->send('late')";
+        String receive =
+                open.formatted(40_000, BACK2 + ":5000") + "system(@ARGV); alarm 10; $s->recv($text, 9); print $text";
+
+        assertThat(host.run("perl", "-e", receive, "nsenter", "-n", "-t", pid, "perl", "-e", reply)).isEqualTo("late");
+    }
+
     @Test
     void containersReachNoProgramOfAnotherNodeThroughTheMesh() throws Exception {
         TestHost host = lan.host(1);

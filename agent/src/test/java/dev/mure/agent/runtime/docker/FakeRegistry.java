@@ -97,7 +97,7 @@ final class FakeRegistry implements AutoCloseable {
                 + json.length() + "\r\n\r\n" + json).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Sets whether all requests are rejected with status 429. */
+    /** Sets whether manifests are refused with status 429. As at Docker Hub, a HEAD request does not count. */
     void setBusy(boolean value) {
         busy = value;
     }
@@ -143,7 +143,8 @@ final class FakeRegistry implements AutoCloseable {
                 slowRequested.countDown();
                 closed.await();
             }
-            connection.getOutputStream().write(busy ? TOO_MANY_REQUESTS : response(request));
+            connection.getOutputStream()
+                    .write(busy && request.matches("GET .*/manifests/.*") ? TOO_MANY_REQUESTS : response(request));
         } catch (IOException e) {
             // The engine closed the connection.
         } catch (InterruptedException e) {

@@ -86,6 +86,10 @@ final class PasswordRegistry implements AutoCloseable {
         }
     }
 
+    int port() {
+        return port;
+    }
+
     /** Returns `HOST:PORT`. */
     String name() {
         return "127.0.0.1:" + port;

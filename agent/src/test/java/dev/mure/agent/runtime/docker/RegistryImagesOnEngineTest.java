@@ -2,22 +2,28 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.mure.agent.TmpfsDisk;
 import dev.mure.agent.files.SampleFiles;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.docker.images.PulledImages;
+import dev.mure.agent.runtime.docker.images.SharedPulls;
 import dev.mure.agent.runtime.images.BlobDigest;
 import dev.mure.agent.runtime.images.ImageFiles;
 import dev.mure.agent.runtime.images.ImageFiles.BlobFile;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
+import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.TaskSpec;
 import java.io.IOException;
@@ -35,6 +41,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the cases in which the two image stores report registry images differently, with a real engine and registry.
@@ -117,6 +125,39 @@ class RegistryImagesOnEngineTest {
         assertThat(runtime.images().pulled()).contains(image.pinnedTo(digest).reference());
         registry.delete(image, digest);
         runtime.pullIfMissing(image.pinnedTo(digest), "", LOGIN);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            PULL_LIMIT,       latest,  right, REGISTRY, REGISTRY_BUSY
+            OUTAGE,           latest,  right, REGISTRY, REGISTRY_BUSY
+            OUTAGE_WITH_CODE, latest,  right, REGISTRY, REGISTRY_BUSY
+            CLOSED,           latest,  right, REGISTRY, REGISTRY_UNREACHABLE
+            DENIED_PULL,      latest,  right, IMAGE,    REGISTRY_LOGIN_REFUSED
+            EXPIRED_TOKEN,    latest,  right, IMAGE,    REGISTRY_LOGIN_REFUSED
+            NONE,             latest,  wrong, IMAGE,    REGISTRY_LOGIN_REFUSED
+            NONE,             latest,  none,  IMAGE,    REGISTRY_LOGIN_MISSING
+            NONE,             unknown, right, IMAGE,    CODE_UNSPECIFIED
+            """)
+    void bothStoresClassifyTheFaultsOfARegistryAlike(RegistryFront.Fault fault, String tag, String password,
+            ContainerRuntimeException.Kind kind, ErrorReason.Code code) throws Exception {
+        push("faults");
+        Optional<StoredLogin> login = password.equals("right")
+                ? LOGIN
+                : Optional.of(new StoredLogin(PasswordRegistry.USER, password, ""))
+                        .filter(_ -> !password.equals("none"));
+        try (RegistryFront front = new RegistryFront(registry.port(), fault);
+                DockerRuntime impatient = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
+                        PulledImages.inMemory(),
+                        new SharedPulls.RetryPolicy(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ZERO))) {
+            ImageName behindFront = ImageName.parse(front.name() + '/' + image.path() + ':' + tag);
+
+            ContainerRuntimeException failure = catchThrowableOfType(ContainerRuntimeException.class,
+                    () -> impatient.pullIfMissing(behindFront, "", login));
+
+            assertThat(failure).as(failure.reason()).returns(kind, ContainerRuntimeException::kind)
+                    .returns(code, thrown -> thrown.error().code());
+        }
     }
 
     @Test

@@ -53,6 +53,9 @@ public final class EngineErrors {
     private static final Pattern INVALID_LAYER =
             Pattern.compile("invalid tar header|unexpected eof|max depth exceeded");
 
+    /** The containerd image store puts this before a registry's message, and omits the registry's error code. */
+    private static final String REGISTRY_MESSAGE = "error from registry: ";
+
     private static final int NOT_FOUND = 404;
     private static final int SERVER_ERROR = 500;
 
@@ -77,10 +80,15 @@ public final class EngineErrors {
         return status == NOT_FOUND && NETWORK_NOT_FOUND.matcher(reason).find();
     }
 
+    /** Returns true if the message of a failed pull lacks the registry's error code. */
+    public static boolean lacksRegistryCode(String reason) {
+        return reason.contains(REGISTRY_MESSAGE);
+    }
+
     /** Classifies a failed pull. */
     public static Kind classifyPull(ImageName image, String reason) {
         String message = withoutImageName(reason, image);
-        if (REGISTRY_BUSY.matcher(message).find()) {
+        if (isRegistryBusy(image, reason)) {
             return Kind.REGISTRY;
         }
         if (HOST_FAILURE.matcher(message).find()) {
@@ -94,7 +102,10 @@ public final class EngineErrors {
 
     /** Returns true if the registry was reached but is rate-limiting or has a server error. */
     public static boolean isRegistryBusy(ImageName image, String reason) {
-        return REGISTRY_BUSY.matcher(withoutImageName(reason, image)).find();
+        String message = withoutImageName(reason, image);
+        // Registries word their limits freely, so a message without a code counts unless it is a known rejection.
+        return REGISTRY_BUSY.matcher(message).find()
+                || (lacksRegistryCode(reason) && !REGISTRY_REJECTION.matcher(message).find());
     }
 
     /** Classifies a failure to load a pushed image. */

@@ -123,6 +123,18 @@ public final class ImageDigests {
         }
     }
 
+    /** Returns the registry's error for the image's manifest; empty if there is none, or no response. */
+    Optional<String> lookupError(RegistryAccess access) throws InterruptedException {
+        try {
+            String _ = queryRegistry(access, access.image(), QUERY_TIMEOUT);
+            return Optional.empty();
+        } catch (EngineApiException e) {
+            return Optional.of(e.reason());
+        } catch (ContainerRuntimeException e) {
+            return Optional.empty();
+        }
+    }
+
     /**
      * Returns the platforms that the registry lists for an image with a digest. Engines list none for a single OCI
      * manifest.

@@ -7,6 +7,7 @@ import com.google.gson.JsonStreamParser;
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.node.registry.ImageName;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -72,6 +73,10 @@ public final class ImagePuller {
             Optional<String> error = pullWithProgressTimeout(access, access.platform(), onWait);
             if (access.platform().isEmpty() && isPlatformMismatch(error)) {
                 error = pullEmulated(access, error, onWait);
+            }
+            if (error.filter(EngineErrors::lacksRegistryCode).isPresent()) {
+                // A lookup still reports the code, with either store.
+                error = Optional.of(new ImageDigests(engine).lookupError(access).orElse(error.orElseThrow()));
             }
             if (error.isPresent()) {
                 throw access.toException(error.get());

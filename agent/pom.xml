@@ -172,7 +172,7 @@
                   <goal>test</goal>
                 </goals>
                 <configuration>
-                  <test>NodeNetworksTest,ContainerNetworksTest,PushedImagesOnEngineTest,RegistryImagesOnEngineTest,EarlyChecksOnEngineTest,StopSignalsTest</test>
+                  <test>NodeNetworksTest,ContainerNetworksTest,PushedImagesOnEngineTest,RegistryImagesOnEngineTest,EarlyChecksOnEngineTest,StopSignalsTest,LostContainersTest</test>
                   <systemPropertyVariables>
                     <mure.docker.api>1.48</mure.docker.api>
                     <mure.docker.store>containerd</mure.docker.store>

@@ -64,6 +64,7 @@ final class TaskController {
     private final TrackedContainer container;
     private final TaskProbes probes;
     private Optional<ContainerWatcher> watcher = Optional.empty();
+    private Optional<ContainerProcess> lastWatched = Optional.empty();
     private Action currentAction = Action.WAIT;
     /** The reason why the last request to the image's registry failed, if it did. */
     private CodedError registryError = CodedError.NONE;
@@ -273,15 +274,30 @@ final class TaskController {
     }
 
     /**
-     * Evaluates the current state, reports the resulting status, and returns the next action.
+     * Evaluates the current state, reports the resulting status, and returns the next action. First stops the process of a
+     * container that the engine has lost, as after a change of its image store, because it still writes to its volumes.
      *
      * @throws InterruptedException if the controller was closed
      */
-    synchronized Action next() throws InterruptedException {
-        events.drainPermits();
-        if (closed) {
-            throw new InterruptedException();
+    Action next() throws InterruptedException {
+        while (true) {
+            Optional<ContainerProcess> lost;
+            synchronized (this) {
+                events.drainPermits();
+                if (closed) {
+                    throw new InterruptedException();
+                }
+                lost = lostProcess();
+                if (lost.isEmpty()) {
+                    return evaluate();
+                }
+            }
+            log.warn("Task {}: the engine has lost its container, which still runs; stopping its process", taskId);
+            lost.get().stop(runtime, TaskStopper.gracePeriod(assignment(), settings.defaultGrace()));
         }
+    }
+
+    private Action evaluate() {
         watchIfRunning();
         boolean probesChanged = probes.update(container, assignment, observed);
         TaskAction step = TaskStateMachine.next(snapshot());
@@ -408,6 +424,14 @@ final class TaskController {
                         : Optional.empty();
     }
 
+    /** Returns the process of a container that the engine no longer has, if it still runs. */
+    private Optional<ContainerProcess> lostProcess() {
+        ContainerStatus reported = assignment.getContainer();
+        return lastWatched.or(
+                () -> Optional.of(new ContainerProcess(new ContainerRef(taskId, reported.getId()), reported.getPid())))
+                .filter(process -> container.isAbsent() && process.isRunning(runtime));
+    }
+
     /** Returns the latest assignment; the default instance before the first one. */
     synchronized Assignment assignment() {
         return client.applyTo(assignment);
@@ -469,6 +493,7 @@ final class TaskController {
         Optional<ExistingContainer> existing = container.existing();
         if (container.state() instanceof ContainerState.Running(long pid) && watcher.isEmpty()
                 && existing.isPresent()) {
+            lastWatched = Optional.of(new ContainerProcess(existing.get().container(), pid));
             watcher = Optional.of(
                     ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime,
                             settings,

@@ -72,6 +72,25 @@ public final class PrivateEngine {
         return startOrSkip("--config-file", configuration.toString());
     }
 
+    /** Like {@link #startOrSkip}, with {@code live-restore} and the classic image store. */
+    public static PrivateEngine startWithLiveRestoreOrSkip(Path configuration) throws Exception {
+        Files.writeString(configuration, "{\"features\": {\"containerd-snapshotter\": false}}");
+        return startOrSkip("--live-restore", "--config-file", configuration.toString());
+    }
+
+    /** Restarts the engine with the other image store. One that has no other loses the container's record instead. */
+    public void restartAndLose(String containerId, Path configuration) throws IOException, InterruptedException {
+        daemon.destroy();
+        daemon.waitFor();
+        if (isContainerdStoreSelected()) {
+            Files.writeString(configuration, "{\"features\": {\"containerd-snapshotter\": true}}");
+        } else {
+            Files.delete(directory.resolve("data/containers").resolve(containerId).resolve("config.v2.json"));
+        }
+        daemon = launch();
+        awaitReady();
+    }
+
     static boolean isContainerdStoreSelected() {
         return System.getProperty("mure.docker.store", "").equals("containerd");
     }

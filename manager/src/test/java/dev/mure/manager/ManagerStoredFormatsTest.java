@@ -576,6 +576,13 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsAChainThatDropsOutboundTraffic() throws Exception {
+        try (InputStream in = resource("outbound.chain")) {
+            assertThat(HostCondition.DroppingChain.parseFrom(in).getOutbound()).isTrue();
+        }
+    }
+
+    @Test
     void readsWhereARepositoryCameFrom() throws Exception {
         try (InputStream in = resource("moved.location")) {
             assertThat(BackupLocation.parseFrom(in).getMovedFromNodeId()).isEqualTo("n2");

@@ -47,7 +47,7 @@ final class EngineRules {
 
     /** Looks for jumps instead of chains, because {@code iptables -F} leaves the chains. */
     private static boolean existIn(Ruleset ruleset) {
-        return ruleset.hasTable("ip", "docker-bridges")
+        return ruleset.hasDockerBackend()
                 || (ruleset.jumpsTo(NAT_PREROUTING, "DOCKER") && ruleset.jumpsTo(ChainName.IPTABLES_FORWARD, "DOCKER"));
     }
 

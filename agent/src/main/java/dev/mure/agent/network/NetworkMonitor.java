@@ -85,12 +85,17 @@ final class NetworkMonitor {
             // The engine's own drop policy survives `iptables -F`, and is part of the same fault.
             dropping.remove(ChainName.IPTABLES_FORWARD);
         }
+        boolean outbound = ForwardChains.dropsOutbound(ruleset);
+        if (outbound && !dropping.contains(ChainName.IPTABLES_FORWARD)) {
+            dropping.add(ChainName.IPTABLES_FORWARD);
+        }
         for (ChainName chain : dropping) {
             sample.add(HostCondition.newBuilder()
                     .setDroppingChain(HostCondition.DroppingChain.newBuilder()
                             .setFamily(chain.family())
                             .setTable(chain.table())
-                            .setName(chain.name()))
+                            .setName(chain.name())
+                            .setOutbound(outbound && chain.equals(ChainName.IPTABLES_FORWARD)))
                     .build());
         }
         // A single sample may have caught a firewall or the engine in the middle of a reload.

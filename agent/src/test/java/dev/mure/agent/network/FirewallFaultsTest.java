@@ -29,6 +29,11 @@ class FirewallFaultsTest {
     private static final String NAMESPACE = "mure-firewall-" + ProcessHandle.current().pid();
     private static final BridgeInfo DEFAULT_BRIDGE = new BridgeInfo("docker0", true, true);
 
+    private static final String NFTABLES_BACKEND = """
+            nft 'table ip docker-bridges { chain filter-FORWARD { type filter hook forward priority filter; }
+                chain nat-POSTROUTING { type nat hook postrouting priority srcnat; }
+            }'""";
+
     private final CommandRunner host = HostCommandRunner.inNamespace(NAMESPACE);
 
     @BeforeAll
@@ -150,7 +155,7 @@ class FirewallFaultsTest {
     void withoutADefaultBridgeExpectsOnlyRulesThatItHasSeen() throws Exception {
         EngineRules rules = engineWith(new BridgeInfo("docker0", false, true));
         assertThat(areMissing(rules)).isFalse();
-        shell("nft add table ip docker-bridges");
+        shell(NFTABLES_BACKEND);
         assertThat(areMissing(rules)).isFalse();
         shell("nft flush ruleset");
         assertThat(areMissing(rules)).isTrue();
@@ -163,7 +168,40 @@ class FirewallFaultsTest {
         assertThat(monitor.conditions()).isEmpty();
         monitor.check(Optional.empty(), List.of());
         assertThat(monitor.conditions()).singleElement().matches(HostCondition::hasEngineRulesMissing);
-        shell("nft add table ip docker-bridges");
+        shell(NFTABLES_BACKEND);
+        monitor.check(Optional.empty(), List.of());
+        assertThat(monitor.conditions()).isEmpty();
+    }
+
+    /** The engine recreates its table for the next container, but not the chains. */
+    @Test
+    void aFlushOfTheNftablesBackendIsStillReportedAfterAContainerHasStarted() throws Exception {
+        shell(NFTABLES_BACKEND);
+        assertThat(areMissing(engineWith(DEFAULT_BRIDGE))).isFalse();
+
+        shell("nft flush ruleset; nft 'table ip docker-bridges { chain raw-PREROUTING { ip daddr 172.17.0.2 drop; }; }'");
+
+        assertThat(areMissing(engineWith(DEFAULT_BRIDGE))).isTrue();
+        assertThat(Ruleset.read(host::run).hasEmptyDockerBackend()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, -L", "true, -A FORWARD -m conntrack --ctstate ESTABLISHED -j ACCEPT",
+        "false, -A FORWARD -i docker0 -o ens3 -j ACCEPT", "false, -A DOCKER-USER -s 172.17.0.0/16 -j ACCEPT"})
+    void findsTheDropPolicyThatAChangeToTheNftablesBackendLeaves(boolean drops, String ownRule) throws Exception {
+        shell("iptables-nft -P FORWARD DROP; iptables-nft -N DOCKER-USER; iptables-nft -A FORWARD -j DOCKER-USER; iptables-nft "
+                + ownRule);
+        shell("iptables-nft -I DOCKER-USER -m mark --mark %1$s/%1$s -j ACCEPT".formatted(MarkRule.MARK));
+        assertThat(ForwardChains.dropsOutbound(Ruleset.read(host::run))).as("with the iptables backend").isFalse();
+        NetworkMonitor monitor = new NetworkMonitor(host, "mure-wg", () -> List.of(DEFAULT_BRIDGE));
+
+        shell(NFTABLES_BACKEND);
+
+        monitor.check(Optional.empty(), List.of());
+        monitor.check(Optional.empty(), List.of());
+        assertThat(monitor.conditions()).hasSize(drops ? 1 : 0)
+                .allMatch(found -> found.getDroppingChain().getOutbound());
+        shell(ForwardChains.OUTBOUND_REPAIR.replace("iptables", "iptables-nft"));
         monitor.check(Optional.empty(), List.of());
         assertThat(monitor.conditions()).isEmpty();
     }

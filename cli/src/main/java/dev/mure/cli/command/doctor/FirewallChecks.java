@@ -31,7 +31,16 @@ record FirewallChecks(Ruleset.Runner runner) {
 
     List<Diagnosis> check() {
         try {
-            List<ChainName> chains = findDroppingChains();
+            Ruleset ruleset = Ruleset.read(runner);
+            if (ForwardChains.dropsOutbound(ruleset)) {
+                return List.of(new Diagnosis(SUBJECT, ForwardChains.OUTBOUND_FAULT, ForwardChains.OUTBOUND_REPAIR));
+            }
+            if (ruleset.hasEmptyDockerBackend()) {
+                return List.of(new Diagnosis(SUBJECT,
+                        "the engine's nftables rules were flushed, so containers cannot connect to the outside",
+                        "systemctl restart docker"));
+            }
+            List<ChainName> chains = findDroppingChains(ruleset);
             if (chains.isEmpty()) {
                 return List.of(Diagnosis.ok(SUBJECT, "found no nftables forward chain that drops the traffic of"
                         + " networks; other rules were not tested"));
@@ -48,8 +57,7 @@ record FirewallChecks(Ruleset.Runner runner) {
         }
     }
 
-    private List<ChainName> findDroppingChains() throws IOException, InterruptedException {
-        Ruleset ruleset = Ruleset.read(runner);
+    private List<ChainName> findDroppingChains(Ruleset ruleset) throws IOException, InterruptedException {
         Map<String, String> bridges = new HashMap<>();
         BRIDGE_LINE.matcher(runner.run("ip", "-4", "-br", "addr", "show", "type", "bridge")).results()
                 .forEach(line -> bridges.put(line.group(1), line.group(2)));

@@ -30,6 +30,19 @@ class FirewallChecksTest {
         assertThat(checks.check()).extracting(diagnosis -> diagnosis.remedy().split(" ")[0]).containsExactly(program);
     }
 
+    @ParameterizedTest
+    @CsvSource({"forward, iptables -P FORWARD ACCEPT", "prerouting, systemctl restart docker"})
+    void reportsTheBrokenStatesOfTheNftablesBackend(String hook, String remedy) {
+        String rules = """
+                {"nftables": [{"table": {"family": "ip", "name": "filter"}}, {"table": {"family": "ip", "name": "docker-bridges"}},
+                 {"chain": {"family": "ip", "table": "filter", "name": "FORWARD", "hook": "forward", "policy": "drop"}},
+                 {"chain": {"family": "ip", "table": "docker-bridges", "name": "base", "hook": "%s", "policy": "accept"}}]}
+                """.formatted(hook);
+
+        assertThat(new FirewallChecks(command -> command[0].equals("nft") ? rules : "").check())
+                .extracting(Diagnosis::remedy).containsExactly(remedy);
+    }
+
     @Test
     void saysThatItCouldNotReadTheRules(@TempDir Path root) {
         assertThat(FirewallChecks.onHost(root).check())

@@ -21,6 +21,12 @@ import java.util.Set;
  */
 public final class ForwardChains {
 
+    /** What {@link #dropsOutbound} has found, and the command that repairs it. */
+    public static final String OUTBOUND_FAULT =
+            "the FORWARD policy of iptables drops the outbound traffic of containers,"
+                    + " because the engine now uses nftables";
+    public static final String OUTBOUND_REPAIR = "iptables -P FORWARD ACCEPT";
+
     /** Mure's tables, and that of Docker's nftables backend, which admits the bridges that Mure creates. */
     private static final Set<String> OWN_TABLES = Set.of("mure", "mure_ports", "docker-bridges");
     /** The agent inserts its accept rule here as soon as it needs one. */
@@ -57,6 +63,15 @@ public final class ForwardChains {
                 .toList();
     }
 
+    /**
+     * True if the drop policy that the engine has set for iptables outlasts its change to the nftables backend, whose rules
+     * cannot override it. Other chains may block outbound traffic on purpose.
+     */
+    public static boolean dropsOutbound(Ruleset ruleset) {
+        return ruleset.hasDockerBackend() && ruleset.dropsByPolicy(ChainName.IPTABLES_FORWARD)
+                && new ForwardChains(ruleset, SamplePacket.OUTBOUND).drops(ChainName.IPTABLES_FORWARD);
+    }
+
     private boolean drops(ChainName baseChain) {
         Set<Outcome> outcomes = traceChain(baseChain);
         return !outcomes.contains(Outcome.ACCEPT)
@@ -65,11 +80,14 @@ public final class ForwardChains {
 
     /** The recursion ends, because the kernel rejects loops of jumps. */
     private Set<Outcome> traceChain(ChainName chain) {
-        if (chain.equals(DOCKER_USER)) {
+        if (chain.equals(DOCKER_USER) && !packet.equals(SamplePacket.OUTBOUND)) {
             return EnumSet.of(Outcome.ACCEPT);
         }
         Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
         for (JsonArray rule : ruleset.rules(chain)) {
+            if (chain.equals(DOCKER_USER) && rule.toString().contains("\"mark\"")) {
+                continue; // The agent's own rule, which outbound packets do not match.
+            }
             outcomes.addAll(traceRule(chain, rule));
             if (!outcomes.remove(Outcome.NEXT_RULE)) {
                 return outcomes;

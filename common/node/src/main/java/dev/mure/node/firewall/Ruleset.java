@@ -73,8 +73,15 @@ public final class Ruleset {
         }
     }
 
-    public boolean hasTable(String family, String name) {
-        return activeTables.contains(new Table(family, name));
+    /** True if the engine's nftables backend has its rules. After a flush, it recreates its table without them. */
+    public boolean hasDockerBackend() {
+        return forwardChains().stream()
+                .anyMatch(chain -> chain.family().equals("ip") && chain.table().equals("docker-bridges"));
+    }
+
+    /** True if that backend has only recreated its table. */
+    public boolean hasEmptyDockerBackend() {
+        return activeTables.contains(new Table("ip", "docker-bridges")) && !hasDockerBackend();
     }
 
     /** True if a rule of the chain jumps to a chain whose name has the prefix. */

@@ -21,6 +21,9 @@ import java.util.Set;
  */
 record SamplePacket(String input, String output, String address) {
 
+    /** From a container to the outside. An empty value is unknown. */
+    static final SamplePacket OUTBOUND = new SamplePacket("docker0", "", "");
+
     private static final Set<String> OTHER_PROTOCOLS = Set.of("ip6", "icmp", "icmpv6", "udp", "sctp", "esp", "ah");
 
     /** The result of a comparison. */
@@ -37,7 +40,8 @@ record SamplePacket(String input, String output, String address) {
         if (OTHER_PROTOCOLS.contains(string(member(expression, "payload"), "protocol"))) {
             return Match.NO;
         }
-        Match equal = valueOf(expression).map(value -> matches(value, expected)).orElse(Match.UNKNOWN);
+        Match equal = valueOf(expression).filter(value -> !value.isEmpty()).map(value -> matches(value, expected))
+                .orElse(Match.UNKNOWN);
         return switch (operator) {
             case "==", "in" -> equal;
             case "!=" -> equal == Match.UNKNOWN ? Match.UNKNOWN : Match.of(equal == Match.NO);

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.node.SessionContinuity;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.NodeAddress;
 import dev.mure.node.firewall.ChainName;
+import dev.mure.node.firewall.ForwardChains;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.Node;
 import dev.mure.v1.Urgency;
@@ -47,11 +48,14 @@ final class NetworkCauses {
                 .sorted(BY_NAME)
                 .toList();
         List<Node> flushed = new ArrayList<>();
+        List<Node> noOutbound = new ArrayList<>();
         Map<ChainName, List<Node>> dropping = new LinkedHashMap<>();
         for (Node node : reporters) {
             for (HostCondition condition : node.getDescription().getConditionsList()) {
                 if (condition.hasEngineRulesMissing()) {
                     flushed.add(node);
+                } else if (condition.getDroppingChain().getOutbound()) {
+                    noOutbound.add(node);
                 } else if (condition.hasDroppingChain()) {
                     HostCondition.DroppingChain chain = condition.getDroppingChain();
                     dropping.computeIfAbsent(new ChainName(chain.getFamily(), chain.getTable(), chain.getName()),
@@ -77,6 +81,12 @@ final class NetworkCauses {
             faults.add(engineRulesMissing(flushed));
         }
         dropping.forEach((chain, nodes) -> faults.add(forwardingBlocked(nodes, chain)));
+        if (!noOutbound.isEmpty()) {
+            faults.add(new Cause(ProblemKind.FORWARDING_BLOCKED, Urgency.URGENCY_BROKEN,
+                    "on " + names(noOutbound) + ", " + ForwardChains.OUTBOUND_FAULT,
+                    () -> new Advice("on " + names(noOutbound) + ", reset the policy", ForwardChains.OUTBOUND_REPAIR))
+                    .setKey(ProblemKind.FORWARDING_BLOCKED.code() + "/outbound"));
+        }
         return faults;
     }
 

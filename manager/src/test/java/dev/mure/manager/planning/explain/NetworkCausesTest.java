@@ -103,6 +103,15 @@ class NetworkCausesTest {
     }
 
     @Test
+    void advisesResettingAPolicyThatDropsOutboundTraffic() {
+        cluster.reportConditions("n1", HostCondition.newBuilder()
+                .setDroppingChain(HostCondition.DroppingChain.newBuilder().setOutbound(true)).build());
+
+        assertThat(explain()).singleElement().returns("forwarding-blocked", Explanation::getCause)
+                .returns("iptables -P FORWARD ACCEPT", Explanation::getCommand);
+    }
+
+    @Test
     void reportsUnreachableTunnelsOnceAndNotRightAfterAnOutage() {
         cluster.reportConditions("n1", noTunnelTo("n2", "removed")).reportConditions("n3", noTunnelTo("n2"));
         assertThat(explain()).isEmpty();

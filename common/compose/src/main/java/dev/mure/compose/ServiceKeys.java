@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.text.InvalidTextException;
 import dev.mure.docker.text.ShellWords;
@@ -76,7 +77,7 @@ final class ServiceKeys {
             .field("working_dir", CONTAINER + "dir")
             .field("user", CONTAINER + "user")
             .field("group_add", CONTAINER + "groups")
-            .field("init", CONTAINER + "init")
+            .field("init", CONTAINER + "init", ServiceKeys::readInit)
             .field("tty", CONTAINER + "tty")
             .field("read_only", CONTAINER + "read_only")
             .field("stop_signal", CONTAINER + "stop_signal")
@@ -169,5 +170,15 @@ final class ServiceKeys {
     private static YamlValue readHealthTest(YamlValue test, ReadContext context) {
         return readCommand(test.isScalar() ? test.withContent(List.of(test.withContent("CMD-SHELL"), test)) : test,
                 context);
+    }
+
+    /** A spec cannot tell an explicit {@code false} from the default. */
+    private static YamlValue readInit(YamlValue value, ReadContext context) {
+        YamlValue parsed = CommonSyntaxes.BOOLEAN.read(value, context);
+        if (!context.isUnresolved(value) && !Scalars.parseBoolean(parsed)) {
+            context.warnings().addNoEffect(value,
+                    "it is the default, and does not override an engine that runs with --init");
+        }
+        return parsed;
     }
 }

@@ -26,6 +26,7 @@ public final class EngineChecks {
     /** The releases that introduced and fixed the empty inspection (moby#51629). */
     private static final String INSPECTION_BROKEN = "28";
     private static final String INSPECTION_FIXED = "29.1.2";
+    private static final String OLDEST_API = "1.24";
     /** The mark and mask of the agent's {@code MarkRule}. */
     private static final String FIREWALL_MARK = "0x2000000/0x2000000";
     private static final String SNAP_WARNING = "Docker is installed as a snap, which sees only some of this machine's"
@@ -59,8 +60,11 @@ public final class EngineChecks {
                             + "; or run plain processes: 'mure swarm init --runtime process'"));
         }
         String version;
+        String minApi;
         boolean isPodman;
         try {
+            minApi = get("/version", json -> json.string("MinAPIVersion")).filter(text -> !text.isEmpty())
+                    .orElse(OLDEST_API);
             version = get("/version", json -> json.string("Version")).orElse("");
             isPodman = get("/version", EngineInfo::isPodman).orElse(false);
         } catch (IOException e) {
@@ -79,6 +83,12 @@ public final class EngineChecks {
         if (!Versions.isOlder(version, Integer.toString(NEWEST_TESTED + 1))) {
             findings.add(Diagnosis.note(SUBJECT,
                     "is newer than any that this version of Mure was tested with (up to " + NEWEST_TESTED + ")"));
+        }
+        if (Versions.isOlder(OLDEST_API, minApi)) {
+            findings.add(Diagnosis.note(SUBJECT,
+                    "refuses clients with an API older than " + minApi + ", such as Traefik up to 3.6.0,"
+                            + " also at Mure's socket; for those, add \"min-api-version\": \"" + OLDEST_API
+                            + "\" to /etc/docker/daemon.json"));
         }
         Optional<EngineInfo> info = info();
         if (info.isPresent()) {
@@ -112,20 +122,24 @@ public final class EngineChecks {
                     + " configuration for an image that shares layers with another; " + INSPECTION_FIXED
                     + " fixes that"));
         }
-        if (info.usesNftables() && !acceptsFirewallMark()) {
+        if (info.usesNftables() && !isConfigured(json -> json.string("bridge-accept-fwmark").equals(FIREWALL_MARK))) {
             notes.add(Diagnosis.note(SUBJECT, "its nftables backend drops connections to published ports of tasks"
                     + " without a network while the agent is down; unless dockerd has the option as a flag, add"
                     + " \"bridge-accept-fwmark\": \"" + FIREWALL_MARK + "\" to /etc/docker/daemon.json and restart"
                     + " the engine"));
         }
+        if (isConfigured(json -> json.isTrue("init"))) {
+            notes.add(Diagnosis.note(SUBJECT,
+                    "gives every task an init process, even with --init=false; if an image needs to be"
+                            + " process 1, remove \"init\" from /etc/docker/daemon.json, and give the other services --init"));
+        }
         return notes;
     }
 
-    /** Reads the engine's configuration file, because its API does not report this option. */
-    private boolean acceptsFirewallMark() {
+    /** Reads the engine's configuration file, because its API does not report all options. */
+    private boolean isConfigured(SwarmResponses.Reader<Boolean> option) {
         try {
-            return SwarmResponses.parseObject(Files.readString(root.resolve("etc/docker/daemon.json")),
-                    json -> json.string("bridge-accept-fwmark")).equals(FIREWALL_MARK);
+            return SwarmResponses.parseObject(Files.readString(root.resolve("etc/docker/daemon.json")), option);
         } catch (IOException | InvalidFieldException e) {
             return false;
         }

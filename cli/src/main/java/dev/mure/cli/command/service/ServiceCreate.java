@@ -54,6 +54,7 @@ final class ServiceCreate implements Command {
         }
         CreateServiceResponse created = create(invocation, flags.value("--name"));
         invocation.warn(created.getWarningsList());
+        SpecFlags.warnOfInit(invocation);
         invocation.out().append(created.getId()).append('\n');
         return ChangeFollower.follow(invocation, created.getId(), created.getId(), created.getIndex(),
                 UpdateGoals.stable());

@@ -92,6 +92,7 @@ final class ServiceUpdate implements Command {
                 : ServiceUpdater.update(invocation, service, change, ifRevision);
         SpecFlags.removalWarnings(invocation, result.before().getSpec()).print(invocation);
         invocation.warn(result.response().getWarningsList());
+        SpecFlags.warnOfInit(invocation);
         MessageFlag.warnIfUnused(invocation,
                 result.response().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
         invocation.out().append(service).append('\n');

@@ -70,6 +70,20 @@ class EngineChecksTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"1.12, false", "1.24, false", "1.40, true"})
+    void notesAMinimumApiVersionThatRefusesOlderClients(String minimum, boolean noted) throws IOException {
+        assertThat(check("29.7.2\",\"MinAPIVersion\":\"" + minimum, "{}").contains("min-api-version")).isEqualTo(noted);
+    }
+
+    @Test
+    void notesAnInitForEveryContainer() throws IOException {
+        Files.writeString(Files.createDirectories(root.resolve("etc/docker")).resolve("daemon.json"),
+                "{\"init\": true}");
+
+        assertThat(check("28.5.2", "{}")).contains("even with --init=false");
+    }
+
     @Test
     void notesASnap() throws IOException {
         assertThat(check("28.4.0", "{'DockerRootDir':'/var/snap/docker/common/var-lib-docker'}"))

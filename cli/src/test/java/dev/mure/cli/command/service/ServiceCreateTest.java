@@ -160,7 +160,17 @@ class ServiceCreateTest extends TestWithManager {
         ServiceSpec.Builder expected = minimalSpec();
         container(expected).setReadOnly(true).setInit(true);
         assertThat(create("--read-only", "--init")).isEqualTo(expected.build());
-        assertThat(create("--read-only=false", "--init=false")).isEqualTo(minimalSpec().build());
+        assertThat(create("--read-only=false")).isEqualTo(minimalSpec().build());
+    }
+
+    @Test
+    void warnsThatInitCannotBeForcedOff() throws IOException {
+        create();
+
+        CliRun run = mure("service", "create", "-d", "--name", "n", "--init=false", "img:1");
+
+        assertThat(run.err()).isEqualTo("mure: --init=false does not override an engine that runs with --init\n");
+        assertThat(sentSpec()).isEqualTo(minimalSpec().build());
     }
 
     @Test

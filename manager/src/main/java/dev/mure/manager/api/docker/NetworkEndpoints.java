@@ -176,6 +176,12 @@ final class NetworkEndpoints {
         if (fields.isTrue("EnableIPv6")) {
             warnings.add("EnableIPv6 is ignored: networks have only IPv4");
         }
+        if (fields.has("EnableIPv4") && !fields.isTrue("EnableIPv4")) {
+            warnings.add("EnableIPv4=false is ignored: networks have only IPv4");
+        }
+        if (!fields.object("IPAM").labels("Options").isEmpty()) {
+            warnings.add("IPAM.Options are ignored: the managers assign all addresses");
+        }
         if (!Set.of("", "default").contains(fields.object("IPAM").string("Driver"))) {
             warnings.add("IPAM.Driver is ignored: the managers assign all addresses");
         }

@@ -66,6 +66,10 @@ class DockerFiltersTest extends HttpServerFixture {
         assertThat(create("networks", "{'Name':'n','EnableIPv6':true,'IPAM':{'Config':[{'Subnet':'10.9.0.0/16',"
                 + "'IPRange':'10.9.5.0/24','AuxiliaryAddresses':{'a':'10.9.0.2'}},{'Subnet':'fd00::/64'}]}}"))
                 .contains("EnableIPv6", "IPRange", "AuxiliaryAddresses", "fd00::/64");
+        assertThat(create("networks", "{'Name':'v6','EnableIPv4':false,'IPAM':{'Options':{'a':'b'}}}"))
+                .contains("EnableIPv4=false is ignored", "IPAM.Options are ignored");
+        assertThat(create("networks", "{'Name':'v4','EnableIPv4':true,'IPAM':{'Options':{}}}"))
+                .doesNotContain("ignored");
         assertThat(post("networks", "{'Name':'ing','Ingress':true}").status()).isEqualTo(409);
     }
 

@@ -259,6 +259,13 @@ public final class SpecFlags {
         return buildNormalized(LabelledSettings.reapply(flags, spec.build()));
     }
 
+    /** Warns about an explicit {@code --init=false}, which a spec cannot tell from the default. */
+    public static void warnOfInit(Invocation invocation) {
+        if (invocation.flags().has("--init") && !invocation.flags().isSet("--init")) {
+            invocation.warn(List.of("--init=false does not override an engine that runs with --init"));
+        }
+    }
+
     /** Returns the warnings about {@code update}'s removals. */
     public static RemovalWarnings removalWarnings(Invocation invocation, ServiceSpec current) {
         RemovalWarnings warnings = new RemovalWarnings();

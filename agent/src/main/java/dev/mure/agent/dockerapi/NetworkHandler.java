@@ -105,14 +105,28 @@ final class NetworkHandler {
     }
 
     ProxyResponse create(ProxyRequest request) throws IOException {
-        if (JsonFields.parseObject(request.text()).filter(EngineNetworks::isSwarmScoped).isEmpty()) {
-            return engine.call(request);
+        JsonObject body = JsonFields.parseObject(request.text()).orElseGet(JsonObject::new);
+        String name = JsonFields.string(body, "Name");
+        if (!EngineNetworks.isSwarmScoped(body)) {
+            boolean taken = backends.overlays().mesh().stream().flatMap(mesh -> mesh.getNetworksList().stream())
+                    .anyMatch(network -> network.getName().equals(name));
+            return taken ? nameTaken(name, "an overlay network") : engine.call(request);
+        }
+        if (!name.isEmpty() && findInEngine(request.withPath(NETWORKS, name))
+                .filter(network -> network.isLocal() && network.name().equals(name)).isPresent()) {
+            return nameTaken(name, "a network of this node's engine");
         }
         ProxyResponse response = backends.manager().call(request).orThrow();
         // Wait for the new network; otherwise its name could still resolve to a network that was just removed.
         var _ = backends.overlays().await(JsonFields.string(response.json().getAsJsonObject(), "Id"),
                 backends.timeouts().propagation());
         return response;
+    }
+
+    private static ProxyResponse nameTaken(String name, String kind) {
+        return ProxyResponse.error(HttpResponseStatus.CONFLICT,
+                "network with name " + name + " already exists as " + kind
+                        + ": use another name, or remove that network");
     }
 
     ProxyResponse remove(ProxyRequest request) throws ApiException {

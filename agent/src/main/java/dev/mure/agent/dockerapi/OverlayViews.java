@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
 import dev.mure.features.ProtoTime;
+import dev.mure.node.NodeAddress;
 import dev.mure.node.docker.OverlayDescription;
 import dev.mure.node.docker.OverlayDescription.Pool;
 import dev.mure.node.template.JsonTreeWriter;
@@ -79,7 +80,9 @@ final class OverlayViews {
         for (MeshNode node : mesh.getNodesList()) {
             JsonObject peer = new JsonObject();
             peer.addProperty("Name", node.getNodeId());
-            peer.addProperty("IP", LocalNode.host(node.getAddress()));
+            // Client 29 accepts an empty address, but no host name.
+            peer.addProperty("IP", NodeAddress.parse(node.getAddress()).map(NodeAddress::host).filter(NodeAddress::isIp)
+                    .map(NodeAddress::strictIp).orElse(""));
             peers.add(peer);
         }
         return peers;

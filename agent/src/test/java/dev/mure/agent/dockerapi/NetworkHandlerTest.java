@@ -119,6 +119,31 @@ class NetworkHandlerTest {
     }
 
     @Test
+    void aLocalAndAnOverlayNetworkCannotGetTheSameName() throws IOException {
+        node.overlays.update(MESH);
+        node.engine.on("GET /networks/mine", 200, "{'Name':'mine','Id':'m','Scope':'local'}")
+                .on("GET /networks/old", 200, "{'Name':'old','Id':'o','Scope':'swarm'}")
+                .on("POST /networks/create", 201, "{}");
+        node.manager().on("POST /networks/create", 201, "{'Id':'s1d'}");
+
+        assertThat(node.call("POST /networks/create", "{'Name':'private'}")).startsWith("HTTP/1.1 409 ");
+        assertThat(node.call("POST /networks/create", "{'Name':'mine','Driver':'overlay'}"))
+                .startsWith("HTTP/1.1 409 ");
+        assertThat(node.call("POST /networks/create", "{'Name':'other'}")).startsWith("HTTP/1.1 201 ");
+        assertThat(node.call("POST /networks/create", "{'Name':'old','Driver':'overlay'}"))
+                .as("of the engine's own swarm")
+                .startsWith("HTTP/1.1 201 ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"h2.lan:7373, ''", "'', ''", "[fd00::2]:7373, fd00::2", "010.0.0.2:7373, 10.0.0.2"})
+    void aPeerHasAnIpAddressOrNone(String advertised, String shown) throws IOException {
+        node.overlays.update(MESH.toBuilder().setNodes(0, MESH.getNodes(0).toBuilder().setAddress(advertised)).build());
+
+        assertThat(node.call("GET /networks/shop")).contains("'Peers':[{'Name':'n1','IP':'" + shown + "'}]");
+    }
+
+    @Test
     void workerRemovesOnlyLocalNetworks() throws IOException {
         node.overlays.update(MESH);
         node.engine.on("DELETE /networks/host", 204, "");

@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.mure.node.NodeAddress;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +35,9 @@ record GoType(JsonElement zero, Decoder decoder) {
             (json, path) -> new JsonPrimitive(JsonValues.number(json, path, 0, Long.MAX_VALUE)));
     static final GoType RATIO = new GoType(new JsonPrimitive(0L), GoType::ratio);
     static final GoType STRING_LIST = listOf(STRING);
+    /** Client 29 fails a whole response for one address that it cannot parse. */
+    static final GoType IP = new GoType(new JsonPrimitive(""),
+            (json, path) -> new JsonPrimitive(NodeAddress.strictIp(JsonValues.string(json, path))));
     static final GoType LABELS = new GoType(new JsonObject(), GoType::labels);
 
     /** Normalizes a non-null value. */

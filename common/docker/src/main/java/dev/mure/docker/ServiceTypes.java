@@ -69,7 +69,7 @@ final class ServiceTypes {
             omitEmpty("Mounts", listOf(MOUNT)), pointer("StopGracePeriod", NUMBER), pointer("Healthcheck", HEALTHCHECK),
             omitEmpty("Hosts", STRING_LIST),
             pointer("DNSConfig",
-                    struct(omitEmpty("Nameservers", STRING_LIST), omitEmpty("Search", STRING_LIST),
+                    struct(omitEmpty("Nameservers", listOf(GoType.IP)), omitEmpty("Search", STRING_LIST),
                             omitEmpty("Options", STRING_LIST))),
             omitEmpty("Secrets",
                     listOf(struct(nullable("File", FILE), always("SecretID", STRING), always("SecretName", STRING)))),

@@ -47,6 +47,16 @@ public record NodeAddress(String host, int port) {
         return text.indexOf('/') < 0 && (AddressRange.parse(text).isPresent() || isIpv6(text));
     }
 
+    /** Returns an IP address as strict parsers want it: without leading zeros, spaces or brackets. Keeps other text. */
+    public static String strictIp(String text) {
+        if (!isIp(text)) {
+            return text;
+        }
+        return AddressRange.parse(text).map(address -> address.address(0))
+                .orElseGet(() -> text.replaceAll("[\\[\\]]", "").replaceAll("(?<=[:.])0+(?=\\d+\\.)|(?<=\\.)0+(?=\\d)",
+                        ""));
+    }
+
     private static boolean isIpv6(String host) {
         try {
             return host.indexOf(':') >= 0 && InetAddress.ofLiteral(host) != null;

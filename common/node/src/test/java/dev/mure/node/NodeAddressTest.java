@@ -36,4 +36,11 @@ class NodeAddressTest {
     void parsesHosts(String text, String host) {
         assertThat(NodeAddress.parseHost(text).orElse(null)).isEqualTo(host);
     }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.100.1, 10.0.100.1", "010.096.001.000, 10.96.1.0", "fd00::01, fd00::01", "[::1], ::1",
+        "::ffff:010.0.01.100, ::ffff:10.0.1.100", "h2.lan, h2.lan"})
+    void writesAnIpAddressForStrictParsers(String given, String strict) {
+        assertThat(NodeAddress.strictIp(given)).isEqualTo(strict);
+    }
 }

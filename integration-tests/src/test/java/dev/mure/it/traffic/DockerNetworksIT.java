@@ -92,6 +92,61 @@ class DockerNetworksIT {
         manager.type("docker network rm private").succeeded();
     }
 
+    /** Client 29 fails a whole response for one address that it cannot parse. */
+    @Test
+    void client29ReadsEveryAddress() {
+        String docker = ThirdPartyTools.program("docker") + " ";
+        manager.type(docker + "network create -d overlay --attachable --subnet 10.124.0.0/16 --ip-range 10.124.8.0/24"
+                + " --aux-address a=10.124.0.9 strict").succeeded();
+        manager.type(
+                "mure service create --name vip --network strict --publish 6379 --dns 010.96.1.254 --dns '[fd00::1]'"
+                        + " --constraint node.role==manager --update-monitor 1s redis:3.0.6")
+                .succeeded();
+        manager.type(
+                "mure service create --name rr --network strict --endpoint-mode dnsrr --constraint node.role==worker"
+                        + " --update-monitor 1s redis:3.0.6")
+                .succeeded();
+
+        assertThat(manager
+                .type(docker + "service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.DNSConfig.Nameservers}}' vip")
+                .succeeded()).isEqualTo("[10.96.1.254 fd00::1]\n");
+        for (String command : List.of("info", "node ls", "node inspect self", "node ps", "service ls",
+                "service inspect vip rr",
+                "service ps vip rr", "network ls", "network inspect --verbose strict", "ps")) {
+            manager.type(docker + command).succeeded();
+        }
+        for (String command : List.of("info", "network ls", "network inspect strict", "ps")) {
+            worker.type(docker + command).succeeded();
+        }
+        manager.type("mure service rm vip rr && mure network rm strict").succeeded();
+    }
+
+    @Test
+    void oneNameMeansOneNetwork() {
+        manager.type("docker network create -d overlay wide && docker network create narrow").succeeded();
+
+        assertThat(manager.type("docker network create wide").err()).contains("network with name wide already exists");
+        assertThat(manager.type("docker network create -d overlay narrow").err())
+                .contains("network with name narrow already exists");
+        manager.type("docker network rm wide narrow").succeeded();
+    }
+
+    @Test
+    void theLogsOfAServiceOutlastARemovedContainer() {
+        manager.type(
+                "mure service create --name gone --constraint node.role==manager --update-monitor 1s --restart-delay 0s"
+                        + " redis:3.0.6")
+                .succeeded();
+
+        manager.type("docker rm -f $(docker ps -q -f name=gone)").succeeded();
+
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
+                manager.type("docker service ps --format {{.CurrentState}} gone").succeeded()).startsWith("Running")
+                .hasLineCount(2));
+        assertThat(manager.type("docker service logs gone").succeeded()).contains("gone.1.");
+        manager.type("mure service rm gone").succeeded();
+    }
+
     /** Ansible takes the id from the list of networks. */
     @Test
     void servicesAcceptThePredefinedNetworks() {

@@ -10,6 +10,7 @@ import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NetworkAttachments.Attachment;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.node.NodeAddress;
 import dev.mure.v1.DnsConfig;
 import dev.mure.v1.NetworkAttachment;
 import java.time.Duration;
@@ -48,7 +49,7 @@ final class ContainerNetworks {
             hostConfig.withDnsOptions(dns.getOptionsList());
         }
         if (dns.getNameserversCount() > 0) {
-            hostConfig.withDns(dns.getNameserversList());
+            hostConfig.withDns(dns.getNameserversList().stream().map(NodeAddress::strictIp).toList());
         }
         Optional<String> mode = request.task().getNetworksList().stream().map(NetworkAttachment::getTarget)
                 .filter(EXCLUSIVE_MODES::contains).findFirst();

@@ -112,8 +112,8 @@ final class LogEndpoints {
                         }
                     }
                     case TROUBLE -> {
-                        // When following, the missing logs may still arrive.
-                        if (!logsRequest.getRange().getFollow()) {
+                        // When following, the missing logs may still arrive. Swarm is silent about a container that is gone.
+                        if (!logsRequest.getRange().getFollow() && !response.getOfEndedTask()) {
                             errors.add(response.getTrouble());
                         }
                     }

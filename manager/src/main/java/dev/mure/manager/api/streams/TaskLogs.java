@@ -7,6 +7,7 @@ import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
@@ -271,16 +272,20 @@ public final class TaskLogs {
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
                     : SavedLogListing.unreachable(node);
-            reportProblem(message);
+            reportProblem(message, taskSpecific && snapshot.task(task.getId()).filter(TaskStates::isRunning).isEmpty());
         }
 
         private void reportProblem(String problem) {
+            reportProblem(problem, false);
+        }
+
+        private void reportProblem(String problem, boolean ofEndedTask) {
             synchronized (reportedProblems) {
                 if (!reportedProblems.add(problem)) {
                     return;
                 }
             }
-            merger.addNotice(ReadLogsResponse.newBuilder().setTrouble(problem).build());
+            merger.addNotice(ReadLogsResponse.newBuilder().setTrouble(problem).setOfEndedTask(ofEndedTask).build());
         }
     }
 

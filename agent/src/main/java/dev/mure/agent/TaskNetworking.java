@@ -231,7 +231,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     }
 
     /**
-     * Rebuilds the tables of DNS and the kernel. Includes this node's tasks, because they send queries before they appear in any route.
+     * Rebuilds the tables of DNS and the kernel. Includes this node's tasks, because they send queries before they
+     * appear in any route.
      */
     private synchronized CompletableFuture<Void> updateTables() {
         RouteTable table = routes;

@@ -11,7 +11,8 @@ final class KernelEvents {
     private static final Pattern CHAIN = Pattern.compile("(add|create|delete) chain (\\S+ (\\S+)) .*");
     /** Mure has rules in input chains and in DOCKER-USER. The other chains of iptables change often, as with fail2ban. */
     private static final Pattern FOREIGN_RULE = Pattern.compile(
-            "delete rule (\\S+ \\S+ ((?i:input)|DOCKER-USER)|(?!ip6? (filter|nat|mangle|raw) )\\S+ (?!mure(_ports)? )\\S+) .*");
+            "delete rule (\\S+ \\S+ ((?i:input)|DOCKER-USER)"
+                    + "|(?!ip6? (filter|nat|mangle|raw) )\\S+ (?!mure(_ports)? )\\S+) .*");
     private static final Pattern OTHER_FAULT = Pattern.compile(String.join("|",
             "# ERROR.*", // Events were lost.
             "Deleted (\\d+: mure-|[0-9./]+ dev mure-|7373:).*", // A link, an address, a route or the rule.

@@ -43,7 +43,8 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
 
     /**
      * Sends tasks' queries to other nodes while no socket listens here. The engine would otherwise wait for an ICMP error
-     * before it tries the second server, and the kernel limits their rate. Also lets a task in an internal network reply to the agent's UDP sockets after conntrack has forgotten the flow. Needs the module {@code nft_socket}.
+     * before it tries the second server, and the kernel limits their rate. Also lets a task in an internal network reply
+     * to the agent's UDP sockets after conntrack has forgotten the flow. Needs the module {@code nft_socket}.
      */
     static final String SOCKET_RULES = """
             add chain ip mure if_unheard
@@ -62,8 +63,10 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
      * <li>{@code pre} and {@code out} DNAT packets from containers and from the node itself to tasks.
      * <li>{@code guard} allows only traffic within one network, and marks the packets that Docker must not drop.
      *     Everything else, including published ports, is left to the user's own rules.
-     * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop. It refuses other connections to this node from internal networks and from the containers of other nodes.
-     * <li>{@code other_nodes} keeps containers from the mesh addresses of other nodes, except for DNS and what the kernel forwards there for a published port.
+     * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop. It
+     *     refuses other connections to this node from internal networks and from the containers of other nodes.
+     * <li>{@code other_nodes} keeps containers from the mesh addresses of other nodes, except for DNS and what
+     *     the kernel forwards there for a published port.
      * <li>{@code post} preserves source addresses that Docker would masquerade.
      * </ul>
      */

@@ -189,8 +189,8 @@ class FirewallFaultsTest {
     @CsvSource({"true, -L", "true, -A FORWARD -m conntrack --ctstate ESTABLISHED -j ACCEPT",
         "false, -A FORWARD -i docker0 -o ens3 -j ACCEPT", "false, -A DOCKER-USER -s 172.17.0.0/16 -j ACCEPT"})
     void findsTheDropPolicyThatAChangeToTheNftablesBackendLeaves(boolean drops, String ownRule) throws Exception {
-        shell("iptables-nft -P FORWARD DROP; iptables-nft -N DOCKER-USER; iptables-nft -A FORWARD -j DOCKER-USER; iptables-nft "
-                + ownRule);
+        shell("iptables-nft -P FORWARD DROP; iptables-nft -N DOCKER-USER; iptables-nft -A FORWARD -j DOCKER-USER");
+        shell("iptables-nft " + ownRule);
         shell("iptables-nft -I DOCKER-USER -m mark --mark %1$s/%1$s -j ACCEPT".formatted(MarkRule.MARK));
         assertThat(ForwardChains.dropsOutbound(Ruleset.read(host::run))).as("with the iptables backend").isFalse();
         NetworkMonitor monitor = new NetworkMonitor(host, "mure-wg", () -> List.of(DEFAULT_BRIDGE));

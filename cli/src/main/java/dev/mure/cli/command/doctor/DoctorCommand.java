@@ -39,7 +39,8 @@ public final class DoctorCommand implements Command {
                 "Checks the system, container engine, network prerequisites, disk, clock, rsync, restic and ports."
                         + " On a node, also"
                         + " checks that all nodes are reachable; elsewhere, the managers that you specify,"
-                        + " such as 10.0.0.1. Notes a restarted agent that still waits. Tests only TCP, not 7373/udp. Each line starts with ok, note (a"
+                        + " such as 10.0.0.1. Notes a restarted agent that still waits."
+                        + " Tests only TCP, not 7373/udp. Each line starts with ok, note (a"
                         + " limitation), skip (not tested) or wrong. Exits with 1 if any starts with wrong.")
                 .build();
     }

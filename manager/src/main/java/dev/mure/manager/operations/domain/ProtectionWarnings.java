@@ -65,7 +65,8 @@ public final class ProtectionWarnings {
             for (String range : domain.getAllowList()) {
                 if (known.add(range) && AllocatedRanges.of(state).includesTasks(range)) {
                     warnings.add("allow=" + range + " of domain " + DomainText.address(domain)
-                            + " includes addresses of tasks, so it admits containers of any stack: narrow the range unless that is meant");
+                            + " includes addresses of tasks, so it admits containers of any stack:"
+ + " narrow the range unless that is meant");
                 }
             }
         }

@@ -341,28 +341,29 @@ public final class DataCauses {
 
     /** Finds a service of another stack that runs the same database on the service's files. */
     Optional<Cause> secondDatabase(Service service) {
-        List<DataUse> uses = DataUse.of(state, service);
-        for (Task task : state.tasksOfService(service.getId())) {
-            if (uses.isEmpty() || !TaskStates.isRunning(task)) {
-                continue;
-            }
-            for (DataUse use : uses) {
-                for (DataUse other : usesBySource().getOrDefault(use.mount().getSource(), List.of())) {
-                    for (Node node : use.nodesOfFirstDatabase(state, other)) {
-                        if (node.getId().equals(task.getNodeId()) && !other.isExternal()) {
-                            return Optional.of(new Cause(ProblemKind.SECOND_DATABASE, Urgency.URGENCY_NOTE,
-                                    other.client().name() + " runs the same image on " + use.describe() + " on "
-                                            + node.getName(),
-                                    () -> new Advice(
-                                            "two databases on the same files can destroy them: give one of the stacks its own "
-                                                    + (use.isPath() ? "directory" : "volume"),
-                                            "")));
-                        }
+        for (DataUse use : DataUse.of(state, service)) {
+            for (DataUse other : usesBySource().getOrDefault(use.mount().getSource(), List.of())) {
+                for (Node node : use.nodesOfFirstDatabase(state, other)) {
+                    if (!other.isExternal() && runsOn(service, node)) {
+                        return Optional.of(secondDatabase(use, other, node));
                     }
                 }
             }
         }
         return Optional.empty();
+    }
+
+    private boolean runsOn(Service service, Node node) {
+        return state.tasksOnNode(node.getId()).stream()
+                .anyMatch(task -> task.getServiceId().equals(service.getId()) && TaskStates.isRunning(task));
+    }
+
+    private static Cause secondDatabase(DataUse use, DataUse other, Node node) {
+        String advice = "two databases on the same files can destroy them: give one of the stacks its own "
+                + (use.isPath() ? "directory" : "volume");
+        return new Cause(ProblemKind.SECOND_DATABASE, Urgency.URGENCY_NOTE,
+                other.client().name() + " runs the same image on " + use.describe() + " on " + node.getName(),
+                () -> new Advice(advice, ""));
     }
 
     private Map<String, List<DataUse>> usesBySource() {

@@ -17,17 +17,19 @@ import java.util.function.Supplier;
  */
 final class RevocableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
+    private final Supplier<Optional<Status>> revocation;
     private boolean closed;
     private volatile boolean revoked;
 
-    private RevocableCall(ServerCall<Q, R> call) {
+    private RevocableCall(ServerCall<Q, R> call, Supplier<Optional<Status>> revocation) {
         super(call);
+        this.revocation = revocation;
     }
 
     /** @param revocation supplies the status for the client, once the certificate is revoked */
     static <Q, R> ServerCall.Listener<Q> start(AppliedState state, Supplier<Optional<Status>> revocation,
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        RevocableCall<Q, R> revocable = new RevocableCall<>(call);
+        RevocableCall<Q, R> revocable = new RevocableCall<>(call, revocation);
         Context.CancellableContext context = Context.current().withCancellation();
         RevocableCall<Q, R>.Handler handler =
                 revocable.new Handler(Contexts.interceptCall(context, revocable, headers, next));
@@ -73,9 +75,10 @@ final class RevocableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         }
     }
 
+    /** Sends nothing that is newer than the revocation, even before the call is closed. */
     @Override
     public synchronized void sendMessage(R message) {
-        if (!closed) {
+        if (!closed && revocation.get().isEmpty()) {
             super.sendMessage(message);
         }
     }
@@ -84,7 +87,8 @@ final class RevocableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     public synchronized void close(Status status, Metadata trailers) {
         if (!closed) {
             closed = true;
-            super.close(status, trailers);
+            // A stream that lacks messages must not end as if it were complete.
+            super.close(status.isOk() ? revocation.get().orElse(status) : status, trailers);
         }
     }
 

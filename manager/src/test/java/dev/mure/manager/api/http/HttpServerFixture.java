@@ -72,10 +72,10 @@ abstract class HttpServerFixture {
     void setUp() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
-        inProcessChannel = new InProcessChannel(
-                List.of(ServerInterceptors.intercept(manager.services.getFirst(), AccessControl.callerFromHeader())));
-        HttpAuthentication authentication =
-                new HttpAuthentication(new AccessControl(manager.state, InstantSource.system(), System::nanoTime));
+        AccessControl access = new AccessControl(manager.state, InstantSource.system(), System::nanoTime);
+        inProcessChannel = new InProcessChannel(List.of(ServerInterceptors.interceptForward(manager.services.getFirst(),
+                AccessControl.callerFromHeader(), access.revocation())));
+        HttpAuthentication authentication = new HttpAuthentication(access);
         server = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
                 Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).serverContext())),

@@ -109,6 +109,8 @@ class HttpApiServerTest extends HttpServerFixture {
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
                             .toByteArray());
             assertThat(requestArrived.await(10, TimeUnit.SECONDS)).isTrue();
+            // Only a response proves that the server knows the connection.
+            assertThat(idle.get("/_ping").status()).isEqualTo(200);
             Future<?> stopped = executor.submit(() -> {
                 server.stop(Duration.ofMinutes(1));
                 return null;

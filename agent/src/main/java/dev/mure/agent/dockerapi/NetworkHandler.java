@@ -112,7 +112,9 @@ final class NetworkHandler {
                     .anyMatch(network -> network.getName().equals(name));
             return taken ? nameTaken(name, "an overlay network") : engine.call(request);
         }
-        if (!name.isEmpty() && findInEngine(request.withPath(NETWORKS, name))
+        // A stack may start beside the Compose project that it replaces.
+        boolean ofStack = JsonFields.object(body, "Labels").has("com.docker.stack.namespace");
+        if (!ofStack && !name.isEmpty() && findInEngine(request.withPath(NETWORKS, name))
                 .filter(network -> network.isLocal() && network.name().equals(name)).isPresent()) {
             return nameTaken(name, "a network of this node's engine");
         }
@@ -129,7 +131,7 @@ final class NetworkHandler {
                         + ": use another name, or remove that network");
     }
 
-    ProxyResponse remove(ProxyRequest request) throws ApiException {
+    ProxyResponse remove(ProxyRequest request) throws IOException {
         Optional<EngineNetwork> engineNetwork = findInEngine(request);
         if (isLocal(request, engineNetwork)) {
             return engine.call(request);
@@ -137,6 +139,10 @@ final class NetworkHandler {
         boolean isBridge = engineNetwork.filter(EngineNetwork::isOverlayBridge).isPresent();
         if (backends.node().isManager()) {
             ProxyResponse response = callManager(request, engineNetwork);
+            if (response.isSuccess()) {
+                // Otherwise its name would still be taken.
+                backends.overlays().awaitRemoval(reference(request), backends.timeouts().propagation());
+            }
             return response.isNotFound() && engineNetwork.isPresent() && !isBridge ? engine.call(request) : response;
         }
         if (isBridge || backends.overlays().mesh()

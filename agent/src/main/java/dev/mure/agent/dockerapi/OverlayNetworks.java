@@ -50,10 +50,20 @@ public final class OverlayNetworks implements RouteListener {
 
     /** Looks up a network, and waits at most for the timeout if it is not known yet. */
     synchronized Optional<MeshNetwork> await(String reference, Duration timeout) throws IOException {
+        return await(reference, true, timeout);
+    }
+
+    /** Waits at most for the timeout until a network is no longer known. */
+    synchronized void awaitRemoval(String reference, Duration timeout) throws IOException {
+        var _ = await(reference, false, timeout);
+    }
+
+    private synchronized Optional<MeshNetwork> await(String reference, boolean present, Duration timeout)
+            throws IOException {
         Deadline deadline = Deadline.after(timeout);
         while (true) {
             Optional<MeshNetwork> found = mesh.flatMap(known -> find(known.getNetworksList(), reference));
-            if (found.isPresent() || deadline.isExpired()) {
+            if (found.isPresent() == present || deadline.isExpired()) {
                 return found;
             }
             try {

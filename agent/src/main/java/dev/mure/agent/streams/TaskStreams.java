@@ -260,7 +260,10 @@ public final class TaskStreams implements AutoCloseable {
 
     private static void sendError(BlockingClientCall<AgentStreamMessage, TaskInput> call, Exception cause)
             throws StatusException, InterruptedException {
-        send(call, TaskOutput.newBuilder().setTrouble(String.valueOf(cause.getMessage())).build());
+        boolean noContainer = cause instanceof ContainerRuntimeException failure
+                && failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER;
+        send(call, TaskOutput.newBuilder().setTrouble(String.valueOf(cause.getMessage())).setNoContainer(noContainer)
+                .build());
     }
 
     static void send(BlockingClientCall<AgentStreamMessage, TaskInput> call, TaskOutput output)

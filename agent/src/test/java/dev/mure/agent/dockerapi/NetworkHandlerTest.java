@@ -129,6 +129,9 @@ class NetworkHandlerTest {
         assertThat(node.call("POST /networks/create", "{'Name':'private'}")).startsWith("HTTP/1.1 409 ");
         assertThat(node.call("POST /networks/create", "{'Name':'mine','Driver':'overlay'}"))
                 .startsWith("HTTP/1.1 409 ");
+        assertThat(node.call("POST /networks/create",
+                "{'Name':'mine','Driver':'overlay','Labels':{'com.docker.stack.namespace':'a'}}"))
+                .startsWith("HTTP/1.1 201 ");
         assertThat(node.call("POST /networks/create", "{'Name':'other'}")).startsWith("HTTP/1.1 201 ");
         assertThat(node.call("POST /networks/create", "{'Name':'old','Driver':'overlay'}"))
                 .as("of the engine's own swarm")

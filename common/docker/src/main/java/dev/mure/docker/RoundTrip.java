@@ -4,6 +4,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
+import dev.mure.node.NodeAddress;
+import dev.mure.v1.DnsConfig;
 import dev.mure.v1.DockerOptions;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.IngressPort;
@@ -44,6 +46,11 @@ public final class RoundTrip {
                 message.clearField(field);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                 reduceNested(message, field, slots);
+            }
+        }
+        if (message instanceof DnsConfig.Builder dns) {
+            for (int i = 0; i < dns.getNameserversCount(); i++) {
+                dns.setNameservers(i, NodeAddress.strictIp(dns.getNameservers(i)));
             }
         }
         if (message instanceof SecretReference.Builder secret && !secret.hasFile()) {

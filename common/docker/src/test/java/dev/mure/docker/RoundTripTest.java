@@ -138,4 +138,12 @@ class RoundTripTest {
         expected.getTaskBuilder().getContainerBuilder().clearEnv().clearSecrets().clearMounts();
         assertThat(writeBack(json)).isEqualTo(expected.build());
     }
+
+    @Test
+    void aNameServerThatIsShownWithoutLeadingZerosComesBackUnchanged() {
+        ServiceSpec stored = spec("task { container { image: 'web:1' dns { nameservers: '010.96.1.254' } } }");
+        ServiceSpec sent = spec("task { container { image: 'web:1' dns { nameservers: '10.96.1.254' } } }");
+
+        assertThat(RoundTrip.fromDocker(stored, RoundTrip.toDocker(stored, 1), sent)).isEqualTo(stored);
+    }
 }

@@ -128,7 +128,8 @@ class DockerNetworksIT {
         assertThat(manager.type("docker network create wide").err()).contains("network with name wide already exists");
         assertThat(manager.type("docker network create -d overlay narrow").err())
                 .contains("network with name narrow already exists");
-        manager.type("docker network rm wide narrow").succeeded();
+        manager.type("docker network rm wide && docker network create wide && docker network rm wide narrow")
+                .succeeded();
     }
 
     @Test
@@ -144,7 +145,12 @@ class DockerNetworksIT {
                 manager.type("docker service ps --format {{.CurrentState}} gone").succeeded()).startsWith("Running")
                 .hasLineCount(2));
         assertThat(manager.type("docker service logs gone").succeeded()).contains("gone.1.");
-        manager.type("mure service rm gone").succeeded();
+        manager.type(
+                "mure service create --name mute --constraint node.role==manager --mode replicated-job --log-driver none"
+                        + " redis:3.0.6 /usr/bin/redis-cli --version")
+                .succeeded();
+        assertThat(manager.type("docker service logs mute").exitCode()).as("a log that cannot be read").isOne();
+        manager.type("mure service rm gone mute").succeeded();
     }
 
     /** Ansible takes the id from the list of networks. */

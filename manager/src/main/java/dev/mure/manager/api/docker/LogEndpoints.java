@@ -113,7 +113,7 @@ final class LogEndpoints {
                     }
                     case TROUBLE -> {
                         // When following, the missing logs may still arrive. Swarm is silent about a container that is gone.
-                        if (!logsRequest.getRange().getFollow() && !response.getOfEndedTask()) {
+                        if (!logsRequest.getRange().getFollow() && !response.getNoContainer()) {
                             errors.add(response.getTrouble());
                         }
                     }

@@ -7,7 +7,6 @@ import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
@@ -197,7 +196,7 @@ public final class TaskLogs {
                             merger.put(task.getId(), LogLines.getDefaultInstance()); // Keeps the merge waiting.
                             continue;
                         }
-                        reportProblem(task, e.reason, e.permanent);
+                        reportProblem(task, e.reason, e.permanent, e.noContainer);
                         merger.stopWaitingFor(task.getId());
                         if (e.permanent || !range.getFollow() || state.current().task(task.getId()).isEmpty()) {
                             break;
@@ -222,7 +221,8 @@ public final class TaskLogs {
                     for (Optional<AgentStreamMessage> next = stream.read(); next.isPresent(); next = stream.read()) {
                         TaskOutput output = next.get().getOutput();
                         if (output.hasTrouble()) {
-                            throw new StreamBrokenException(output.getTrouble(), true, position);
+                            throw new StreamBrokenException(output.getTrouble(), true, output.getNoContainer(),
+                                    position);
                         }
                         if (output.getLog().hasRotatedAt()) {
                             reportProblem(SavedLogListing.incomplete(taskName(state.current(), task),
@@ -237,7 +237,7 @@ public final class TaskLogs {
                 }
             } catch (StatusException e) {
                 throw new StreamBrokenException(Optional.ofNullable(e.getStatus().getDescription()).orElse("no answer"),
-                        e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION, position);
+                        e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION, false, position);
             }
         }
 
@@ -262,7 +262,7 @@ public final class TaskLogs {
         }
 
         /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */
-        private void reportProblem(Task task, String reason, boolean taskSpecific) {
+        private void reportProblem(Task task, String reason, boolean taskSpecific, boolean noContainer) {
             ClusterState snapshot = state.current();
             if (taskSpecific && selection.taskId().isEmpty() && !selection.isSearch()
                     && snapshot.task(task.getId()).isEmpty()) {
@@ -272,20 +272,20 @@ public final class TaskLogs {
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
                     : SavedLogListing.unreachable(node);
-            reportProblem(message, taskSpecific && snapshot.task(task.getId()).filter(TaskStates::isRunning).isEmpty());
+            reportProblem(message, noContainer);
         }
 
         private void reportProblem(String problem) {
             reportProblem(problem, false);
         }
 
-        private void reportProblem(String problem, boolean ofEndedTask) {
+        private void reportProblem(String problem, boolean noContainer) {
             synchronized (reportedProblems) {
                 if (!reportedProblems.add(problem)) {
                     return;
                 }
             }
-            merger.addNotice(ReadLogsResponse.newBuilder().setTrouble(problem).setOfEndedTask(ofEndedTask).build());
+            merger.addNotice(ReadLogsResponse.newBuilder().setTrouble(problem).setNoContainer(noContainer).build());
         }
     }
 
@@ -296,12 +296,14 @@ public final class TaskLogs {
 
         private final String reason;
         private final boolean permanent;
+        private final boolean noContainer;
         private final transient Optional<LogPosition> position;
 
-        StreamBrokenException(String reason, boolean permanent, Optional<LogPosition> position) {
+        StreamBrokenException(String reason, boolean permanent, boolean noContainer, Optional<LogPosition> position) {
             super(reason);
             this.reason = reason;
             this.permanent = permanent;
+            this.noContainer = noContainer;
             this.position = position;
         }
     }

@@ -66,7 +66,7 @@ public final class ProtectionWarnings {
                 if (known.add(range) && AllocatedRanges.of(state).includesTasks(range)) {
                     warnings.add("allow=" + range + " of domain " + DomainText.address(domain)
                             + " includes addresses of tasks, so it admits containers of any stack:"
- + " narrow the range unless that is meant");
+                            + " narrow the range unless that is meant");
                 }
             }
         }

@@ -192,10 +192,14 @@ public final class TaskStreams implements AutoCloseable {
                 request.getLog().getSearch() && savedLogs.filter(logs -> logs.hasWhole(taskId)).isPresent();
         Optional<ExistingContainer> existing = prefersSaved ? Optional.empty() : runtime.find(scope.get(), taskId);
         if (existing.isEmpty()) {
-            SavedLogs saved = savedLogs.filter(logs -> request.hasLog() && logs.has(taskId))
-                    .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
-                            "task " + taskId + " has no container"));
-            return new StreamHandler(() -> {}, call -> saved.read(taskId, request.getLog(), logSink(call)));
+            ContainerRuntimeException missing = new ContainerRuntimeException(
+                    ContainerRuntimeException.Kind.NO_SUCH_CONTAINER, "task " + taskId + " has no container");
+            if (!request.hasLog()) {
+                throw missing;
+            }
+            // A log reports this within its stream, which carries the kind of error.
+            return new StreamHandler(() -> {}, call -> savedLogs.filter(logs -> logs.has(taskId))
+                    .orElseThrow(() -> missing).read(taskId, request.getLog(), logSink(call)));
         }
         ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {

@@ -45,7 +45,7 @@
       <!-- Builds the release archive and the installable packages. Off by default, because it adds minutes. -->
       <id>packages</id>
       <modules>
-        <module>archive</module>
+        <module>packages/archive</module>
         <module>packages</module>
       </modules>
     </profile>

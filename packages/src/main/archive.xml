@@ -13,7 +13,7 @@
       <outputDirectory>/</outputDirectory>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../archive/target/for-programs</directory>
+      <directory>${project.basedir}/archive/target/for-programs</directory>
       <outputDirectory>/</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

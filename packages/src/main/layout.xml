@@ -13,7 +13,7 @@
     <copy todir="${home}" preservelastmodified="true">
       <fileset dir="${distribution}" excludes="lib/*.aot,sources" />
       <fileset dir="${basedir}/src/main" includes="bin/*" />
-      <fileset dir="${basedir}/../archive/target/for-programs" includes="licenses/**" />
+      <fileset dir="${basedir}/archive/target/for-programs" includes="licenses/**" />
     </copy>
     <chmod dir="${home}/bin" includes="*" perm="755" />
 

@@ -133,7 +133,7 @@ assert_ratis_is_patched() {
 assert_bom_marks_ratis_as_modified() {
     local version modified
     version=$(sed -n 's|.*<ratis.version>\(.*\)</.*|\1|p' ../pom.xml)
-    modified=$(jq -r '.components[] | select(.modified and .pedigree.patches and (.hashes | not)) | .purl' ../archive/target/bom.json | sort)
+    modified=$(jq -r '.components[] | select(.modified and .pedigree.patches and (.hashes | not)) | .purl' archive/target/bom.json | sort)
     diff <(printf "pkg:maven/org.apache.ratis/%s@$version?type=jar\n" ratis-grpc ratis-server) - <<<"$modified" ||
         fail 'the bill of materials does not mark exactly the patched modules of Ratis as modified'
 }

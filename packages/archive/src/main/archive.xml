@@ -9,13 +9,13 @@
   <baseDirectory>mure-${project.version}</baseDirectory>
   <fileSets>
     <fileSet>
-      <directory>${project.basedir}/../cli/target/mure/bin</directory>
+      <directory>${project.basedir}/../../cli/target/mure/bin</directory>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../cli/target/mure</directory>
+      <directory>${project.basedir}/../../cli/target/mure</directory>
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>bin/**</exclude>

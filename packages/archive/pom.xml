@@ -7,6 +7,7 @@
     <groupId>dev.mure</groupId>
     <artifactId>mure</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>mure-archive</artifactId>
   <packaging>pom</packaging>

@@ -23,7 +23,7 @@
       <local name="digest" />
       <local name="number" />
       <local name="unique" />
-      <property name="from" location="${basedir}/../@{module}" />
+      <property name="from" location="${basedir}/../../@{module}" />
       <property name="to" location="${out}/maven/dev/mure/mure-@{name}/${project.version}" />
       <checksum algorithm="SHA-256" todir="${project.build.directory}/digests" totalproperty="digest" forceoverwrite="yes">
         <fileset dir="${from}/target" includes="mure-@{name}-${project.version}.jar,flattened.pom" />
@@ -67,7 +67,7 @@
     <copy file="${project.build.directory}/dependencies-bom.json" tofile="${bom}" overwrite="true" />
     <replaceregexp file="${bom}" encoding="UTF-8" flags="g" match='(${patched}[^{}]*)"hashes" : \[[^\]]*\]'
                    replace='\1"modified" : true, "pedigree" : { "patches" : [ { "type" : "unofficial" } ], "notes" : "${notes}" }' />
-    <fail message="${bom} does not mark Ratis as modified: adapt archive/src/main/layout.xml to its format">
+    <fail message="${bom} does not mark Ratis as modified: adapt packages/archive/src/main/layout.xml to its format">
       <condition>
         <not>
           <resourcecontains resource="${bom}" substring="${notes}" />
@@ -95,15 +95,15 @@
       <fileset dir="${project.build.directory}/license-files" />
     </copy>
     <copy todir="${out}/licenses/mure-ratis">
-      <fileset dir="${basedir}/../common/ratis/target/classes/META-INF" includes="NOTICE,EDITS" />
+      <fileset dir="${basedir}/../../common/ratis/target/classes/META-INF" includes="NOTICE,EDITS" />
     </copy>
     <copy todir="${out}/proto">
-      <fileset dir="${basedir}/../proto/src/main/protobuf" />
+      <fileset dir="${basedir}/../../proto/src/main/protobuf" />
     </copy>
     <!-- protoc 3.21, as shipped by Debian and Ubuntu, rejects this option. It does not affect the wire format. -->
     <replace dir="${out}/proto" token=" [debug_redact = true]" value="" encoding="UTF-8" />
     <copy todir="${out}">
-      <fileset dir="${basedir}/../docs" includes="prometheus/*" />
+      <fileset dir="${basedir}/../../docs" includes="prometheus/*" />
     </copy>
   </target>
 </project>

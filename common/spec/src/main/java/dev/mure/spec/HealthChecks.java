@@ -4,10 +4,13 @@ import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.v1.Domain;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.LastCheck;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PortConfig.Protocol;
 import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -46,5 +49,15 @@ public final class HealthChecks {
         ServiceSpec.Builder builder = spec.toBuilder();
         builder.getTaskBuilder().getContainerBuilder().getHealthBuilder().getProbeBuilder().setPort(port);
         return builder.build();
+    }
+
+    /** Returns, for example, {@code " (last result: status 500)"}; empty unless a starting task has reported one. */
+    public static String describeLastResult(TaskStatus status) {
+        LastCheck check = status.getContainer().getLastCheck();
+        if (status.getState() != TaskState.TASK_STATE_STARTING || check.getOutcome().isEmpty()) {
+            return "";
+        }
+        return " (last result: " + check.getOutcome() + (check.getOutput().isEmpty() ? "" : ": " + check.getOutput())
+                + ")";
     }
 }

@@ -18,6 +18,8 @@ import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.images.Emulators;
 import dev.mure.agent.session.MachineState;
+import dev.mure.agent.session.ManagerOrders;
+import dev.mure.agent.session.NodeReports;
 import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
@@ -226,18 +228,16 @@ final class Agent {
                     stateDirectory, ingress::connectToVolume, outbox::report);
             ingress.acceptVolumeStreams(volumes);
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
-            SessionClient session = new SessionClient(nodeId, nodeName,
+            NodeReports reports = new NodeReports(nodeName,
                     () -> describeNode(hostDescription, engine.description(), ingress, networks, volumes),
-                    joinAddresses,
-                    cluster,
-                    tasks, outbox,
+                    engine::problem, networks::containers, tasks, images, pushedImages, Optional.of(savedLogs));
+            ManagerOrders orders = new ManagerOrders(tasks,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests,
                             disks::space),
-                    images, prefetcher, pushedImages, volumes,
-                    new RouteAssembler(ingress, networks, overlays, restart),
-                    address -> dial(sslContext, address), settings, new Random(),
-                    desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers,
-                    Optional.of(savedLogs));
+                    new RouteAssembler(ingress, networks, overlays, restart), images, prefetcher, pushedImages, volumes,
+                    Optional.of(savedLogs), desired -> onDesiredState(desired, renewal, leaver));
+            SessionClient session = new SessionClient(nodeId, joinAddresses, cluster, outbox, reports, orders,
+                    address -> dial(sslContext, address), settings, new Random());
             if (isNewNode) {
                 Thread.ofVirtual().name("first-session").start(() -> notifySystemdAfterFirstSession(session));
             }

@@ -129,6 +129,12 @@ public interface ContainerRuntime extends AutoCloseable {
     Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException;
 
+    /** Returns the last check of a container whose health is awaited; empty if it passed or none has ended yet. */
+    default Optional<FailedCheck> lastFailedCheck(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        return Optional.empty();
+    }
+
     /**
      * Waits indefinitely until an exited container is running again, which means that it was restarted externally.
      * Returns false if it can never run again.

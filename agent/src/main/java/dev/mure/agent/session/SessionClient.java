@@ -1,31 +1,17 @@
 package dev.mure.agent.session;
 
-import dev.mure.agent.images.ImageCleanup;
-import dev.mure.agent.images.ImagePrefetcher;
-import dev.mure.agent.images.pushed.PushedImageStore;
-import dev.mure.agent.logs.SavedLogs;
-import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
-import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.ReconnectSchedule;
 import dev.mure.node.ReconnectSchedule.Failure;
 import dev.mure.v1.AgentMessage;
-import dev.mure.v1.AgentQuery;
 import dev.mure.v1.Assignments;
-import dev.mure.v1.AttachedContainers;
-import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
-import dev.mure.v1.ImageInventory;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.Routes;
-import dev.mure.v1.RoutesAck;
-import dev.mure.v1.ServiceIds;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.Welcome;
 import io.grpc.ManagedChannel;
@@ -43,9 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,23 +51,12 @@ public final class SessionClient {
     private static final int MAX_LOGGED_FAILURES = 20;
 
     private final String nodeId;
-    private final String nodeName;
-    private final Supplier<NodeDescription> description;
     private final ClusterFile cluster;
-    private final TaskRegistry tasks;
     private final StatusOutbox outbox;
-    private final QueryHandler answers;
-    private final ImageCleanup images;
-    private final ImagePrefetcher prefetcher;
-    private final PushedImageStore pushedImages;
-    private final AgentVolumes volumes;
-    private final RouteAssembler routes;
+    private final NodeReports reports;
+    private final ManagerOrders orders;
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
-    private final Consumer<DesiredNodeState> onDesiredState;
-    private final Supplier<String> nodeProblem;
-    private final Supplier<Optional<AttachedContainers>> containers;
-    private final Optional<SavedLogs> savedLogs;
     private final ReconnectSchedule schedule;
     private final CountDownLatch firstSession = new CountDownLatch(1);
     private volatile boolean ownsNode;
@@ -95,40 +68,19 @@ public final class SessionClient {
     /**
      * Creates the client without connecting.
      *
-     * @param description the node description for managers; a change starts a new session
      * @param joinAddresses the manager addresses given at startup, in addition to those in the cluster record
      * @param dial opens a channel to an address; this client closes the channel
-     * @param onDesiredState receives the cluster's desired state for this node; must not block
-     * @param nodeProblem the reason why the node cannot run tasks; empty if it can
-     * @param containers the standalone containers in attachable networks; empty while they are unknown
      */
-    public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description,
-            List<String> joinAddresses,
-            ClusterFile cluster,
-            TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
-            ImagePrefetcher prefetcher, PushedImageStore pushedImages, AgentVolumes volumes, RouteAssembler routes,
-            Function<String, ManagedChannel> dial,
-            SessionSettings settings,
-            Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,
-            Supplier<Optional<AttachedContainers>> containers, Optional<SavedLogs> savedLogs) {
-        this.savedLogs = savedLogs;
+    public SessionClient(String nodeId, List<String> joinAddresses, ClusterFile cluster, StatusOutbox outbox,
+            NodeReports reports, ManagerOrders orders, Function<String, ManagedChannel> dial, SessionSettings settings,
+            Random random) {
         this.nodeId = nodeId;
-        this.nodeName = nodeName;
-        this.description = description;
         this.cluster = cluster;
-        this.tasks = tasks;
         this.outbox = outbox;
-        this.answers = answers;
-        this.images = images;
-        this.prefetcher = prefetcher;
-        this.pushedImages = pushedImages;
-        this.volumes = volumes;
-        this.routes = routes;
+        this.reports = reports;
+        this.orders = orders;
         this.dial = dial;
         this.settings = settings;
-        this.onDesiredState = onDesiredState;
-        this.nodeProblem = nodeProblem;
-        this.containers = containers;
         this.schedule = new ReconnectSchedule(joinAddresses, cluster.record().managers(), settings.minRetryDelay(),
                 settings.maxRoundDelay(), random);
     }
@@ -156,7 +108,7 @@ public final class SessionClient {
                 }
                 if (e.isRefusedAsClone() && cluster.record().refusedAs(nodeId).isEmpty()) {
                     // After a restart, nothing else would distinguish this agent from the one that has the node.
-                    cluster.update(record -> record.withRefusal(nodeId, description.get().getProcess()));
+                    cluster.update(record -> record.withRefusal(nodeId, reports.description().get().getProcess()));
                 }
                 failure = e.failure();
                 logFailure("manager " + manager + ": " + e.reason());
@@ -191,9 +143,9 @@ public final class SessionClient {
      */
     private void adopt(String clusterId) throws ContainerRuntimeException, InterruptedException {
         try {
-            tasks.adopt(clusterId);
+            orders.tasks().adopt(clusterId);
         } catch (ContainerRuntimeException e) {
-            if (nodeProblem.get().isEmpty()) {
+            if (reports.problem().get().isEmpty()) {
                 throw e;
             }
             log.debug("Cannot list this node's containers yet", e);
@@ -214,13 +166,12 @@ public final class SessionClient {
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
             hadSession = true;
             firstSession.countDown();
-            pushedImages.onSessionStarted(manager);
+            orders.onSessionStarted(manager);
             loggedFailures.clear();
             try {
                 serve(channel, stream, heartbeatPeriod(welcome), hello.getDescription());
             } finally {
-                pushedImages.onSessionEnded();
-                volumes.onSessionEnded();
+                orders.onSessionEnded();
             }
         } finally {
             // Shut down gracefully, so that the half-close reaches the manager.
@@ -232,20 +183,13 @@ public final class SessionClient {
 
     private Hello hello() {
         ClusterRecord stored = cluster.record();
-        return Hello.newBuilder()
+        return reports.hello()
                 .setNodeId(nodeId)
-                .setNodeName(nodeName)
                 .setClusterId(stored.clusterId())
                 .setClusterEpoch(stored.epoch())
                 .setAppliedIndex(stored.index())
                 .setRefusedAs(stored.refusedAs(nodeId))
                 .setLeadershipId(stored.leadershipId())
-                .addAllRunningTasks(tasks.runningTasks())
-                .setDescription(description.get())
-                .addAllHeldTaskIds(tasks.taskIdsWithContainer())
-                .setProblem(nodeProblem.get())
-                .addAllNeighbours(tasks.predecessors().neighbours())
-                .addAllVolumes(tasks.predecessors().volumes())
                 .setWantsHeartbeatReplies(true)
                 .build();
     }
@@ -297,13 +241,9 @@ public final class SessionClient {
         try {
             while (true) {
                 Optional<ManagerMessage> message = stream.receive(RECEIVE_TIMEOUT);
-                message.ifPresent(_ -> probe.onMessage());
-                if (message.isPresent() && message.get().hasQuery()) {
-                    executor.execute(() -> respond(message.get().getQuery(), stream));
-                } else if (message.isPresent() && message.get().hasRoutes()) {
-                    applyRoutes(message.get().getRoutes(), stream, executor);
-                } else if (message.isPresent()) {
-                    handle(message.get());
+                if (message.isPresent()) {
+                    probe.onMessage();
+                    handle(message.get(), stream, executor);
                 }
             }
         } finally {
@@ -315,9 +255,13 @@ public final class SessionClient {
         }
     }
 
-    private void handle(ManagerMessage message) throws SessionEndedException {
+    private void handle(ManagerMessage message, ManagerStream stream, Executor executor) throws SessionEndedException {
         switch (message.getKindCase()) {
-            case ASSIGNMENTS -> handle(message.getAssignments());
+            case ASSIGNMENTS -> {
+                requireCurrent(message.getAssignments());
+                orders.handle(message, executor, response -> respond(response, stream));
+                cluster.onApplied(message.getAssignments());
+            }
             case STATUS_ACK -> outbox.acknowledge(message.getStatusAck().getSequence());
             case MANAGERS -> {
                 List<String> managers = message.getManagers().getGrpcAddressesList();
@@ -326,22 +270,12 @@ public final class SessionClient {
             }
             case HEARTBEAT_REPLY ->
                     schedule.setWindow(ProtoTime.toDuration(message.getHeartbeatReply().getReconnectWindow()));
-            case DESIRED -> {
-                savedLogs.ifPresent(logs -> logs.setLimits(message.getDesired().getLogLimits()));
-                onDesiredState.accept(message.getDesired());
-            }
-            case OBSOLETE_LOGS ->
-                    savedLogs.ifPresent(logs -> logs.deleteServices(message.getObsoleteLogs().getIdsList()));
             case WELCOME -> throw new SessionEndedException("a second welcome");
-            case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
-            case RETAINED_IMAGES -> pushedImages.onRetainedImages(message.getRetainedImages());
-            case VOLUME_ORDERS -> volumes.apply(message.getVolumeOrders());
-            case QUERY, ROUTES, KIND_NOT_SET ->
-                    log.debug("Ignoring a message type from a newer version");
+            default -> orders.handle(message, executor, response -> respond(response, stream));
         }
     }
 
-    private void handle(Assignments assignments) throws SessionEndedException {
+    private void requireCurrent(Assignments assignments) throws SessionEndedException {
         ClusterRecord stored = cluster.record();
         long epoch = assignments.getClusterEpoch();
         long index = assignments.getAppliedIndex();
@@ -349,17 +283,6 @@ public final class SessionClient {
             throw new SessionEndedException(
                     "assignments of index " + epoch + "/" + index + " are older than the stored ones, "
                             + stored.epoch() + "/" + stored.index());
-        }
-        tasks.apply(assignments);
-        prefetcher.apply(assignments);
-        cluster.onApplied(assignments);
-    }
-
-    private void respond(AgentQuery query, ManagerStream stream) {
-        try {
-            respond(AgentMessage.newBuilder().setResponse(answers.handle(query)).build(), stream);
-        } catch (InterruptedException e) {
-            log.debug("Dropping a response: the session has ended");
         }
     }
 
@@ -371,46 +294,21 @@ public final class SessionClient {
         }
     }
 
-    /** Applies the routes and acknowledges them. A task's stop may be held until this acknowledgement. */
-    private void applyRoutes(Routes changed, ManagerStream stream, Executor executor) {
-        AgentMessage ack = AgentMessage.newBuilder()
-                .setRoutesAck(RoutesAck.newBuilder().setIndex(changed.getIndex()))
-                .build();
-        routes.accept(changed).ifPresent(applied -> {
-            var _ = applied.thenRunAsync(() -> respond(ack, stream), executor);
-        });
-    }
-
     // --- Sender thread
 
     private void runSender(ManagerStream stream, Duration heartbeat, NodeDescription sentDescription) {
-        Optional<AttachedContainers> sent = Optional.empty();
-        Set<String> sentLogs = Set.of();
+        NodeReports.Heartbeats heartbeats = reports.new Heartbeats();
         try {
             while (true) {
                 Optional<StatusReport> report = outbox.awaitReport(heartbeat);
                 if (report.isPresent()) {
                     stream.send(AgentMessage.newBuilder().setStatuses(report.get()).build(), settings.ackTimeout());
                 }
-                Optional<AttachedContainers> attached = containers.get();
-                boolean changed = !attached.equals(sent);
-                Optional<ImageInventory> inventory = pushedImages.takeInventoryChange();
-                if (report.isEmpty() || changed || inventory.isPresent()) {
-                    Heartbeat.Builder heartbeatMessage =
-                            Heartbeat.newBuilder().setProblem(nodeProblem.get())
-                                    .addAllUnusedImages(images.takeCandidates());
-                    attached.filter(_ -> changed).ifPresent(heartbeatMessage::setContainers);
-                    inventory.ifPresent(heartbeatMessage::setImages);
-                    sent = attached;
-                    Set<String> logs = savedLogs.map(SavedLogs::serviceIds).orElse(Set.of());
-                    if (!logs.equals(sentLogs)) {
-                        heartbeatMessage.setSavedLogs(ServiceIds.newBuilder().addAllIds(logs));
-                        sentLogs = logs;
-                    }
-                    stream.send(AgentMessage.newBuilder().setHeartbeat(heartbeatMessage).build(),
-                            settings.ackTimeout());
+                Optional<Heartbeat> next = heartbeats.next(report.isEmpty());
+                if (next.isPresent()) {
+                    stream.send(AgentMessage.newBuilder().setHeartbeat(next.get()).build(), settings.ackTimeout());
                 }
-                if (!description.get().equals(sentDescription) || (!tasks.isAdopted() && nodeProblem.get().isEmpty())) {
+                if (reports.needsNewHello(sentDescription)) {
                     throw new SessionEndedException(
                             "the node's description has changed: starting a new session to report it");
                 }

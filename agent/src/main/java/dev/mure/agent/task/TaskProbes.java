@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.task.probe.CheckObserver;
 import dev.mure.agent.task.probe.ListenerProber;
 import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
@@ -11,6 +12,7 @@ import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.ErrorReason.Code;
+import dev.mure.v1.LastCheck;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
 
@@ -20,12 +22,15 @@ import java.util.Optional;
  */
 final class TaskProbes {
 
+    private final ContainerRuntime runtime;
     private final TaskProber prober;
+    private final CheckObserver checks;
     private final PortProber portProber;
     private final ListenerProber listenerProber;
     private PortProber.Result ports = PortProber.Result.NONE;
     private ListenerProber.Result listener = ListenerProber.Result.NONE;
     private String warning = "";
+    private Optional<LastCheck> lastCheck = Optional.empty();
     /** Empty until the task's first assignment, which has what an earlier agent reported. */
     private Optional<ProvisionalHealth> provisional = Optional.empty();
 
@@ -34,6 +39,8 @@ final class TaskProbes {
      */
     TaskProbes(NodeScope scope, ContainerRuntime runtime, SupervisionSettings settings, Runnable onChange) {
         prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), onChange);
+        this.runtime = runtime;
+        checks = new CheckObserver(settings.checkReportDelay(), onChange);
         portProber = new PortProber(runtime, onChange);
         listenerProber = new ListenerProber(runtime, onChange);
     }
@@ -62,8 +69,32 @@ final class TaskProbes {
             warning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
         }
         boolean provisionalChanged = assignment.hasDesired() && updateProvisional(container, assignment, observed);
-        return provisionalChanged || !ports.equals(previousPorts) || !listener.equals(previousListener)
+        boolean checkChanged = updateLastCheck(container, assignment, observed);
+        return provisionalChanged || checkChanged || !ports.equals(previousPorts) || !listener.equals(previousListener)
                 || !warning.equals(previousWarning);
+    }
+
+    /** Returns true if the result has changed. A task has one only while it waits for its check to pass. */
+    private boolean updateLastCheck(TrackedContainer container, Assignment assignment, TaskState observed) {
+        Optional<LastCheck> previous = lastCheck;
+        Optional<ContainerRef> starting = container.running().filter(_ -> observed == TaskState.TASK_STATE_STARTING);
+        boolean probed = assignment.getSpec().getContainer().getHealth().hasProbe();
+        if (starting.isPresent()) {
+            checks.start(starting.get().taskId(),
+                    probed ? prober::lastFailure : () -> runtime.lastFailedCheck(starting.get()),
+                    assignment.getContainer().getLastCheck());
+        } else if (observed == TaskState.TASK_STATE_RUNNING) {
+            checks.stop();
+        }
+        ContainerHealth checked = probed ? prober.health() : container.health();
+        boolean passed = checked instanceof ContainerHealth.Healthy
+                || checked.equals(new ContainerHealth.Provisional(true));
+        lastCheck = Optional.of(checks.result()).filter(check -> check.getNumber() > 0 && !passed);
+        return starting.isPresent() && !lastCheck.equals(previous);
+    }
+
+    Optional<LastCheck> lastCheck() {
+        return lastCheck;
     }
 
     /** Returns true if the result has changed. A pass that was reported as final stays final. */
@@ -90,6 +121,7 @@ final class TaskProbes {
 
     void stop() {
         prober.stop();
+        checks.stop();
         portProber.stop();
         listenerProber.stop();
     }

@@ -76,6 +76,9 @@ final class TaskStatusReporter {
                 .setRegistryTrouble(report.registryUnavailable());
         report.error().toReason().ifPresent(status::setErrorReason);
         container.ifPresent(existing -> status.setContainer(describe(existing, state, probes)));
+        if (report.state() == TaskState.TASK_STATE_STARTING) {
+            probes.lastCheck().ifPresent(check -> status.getContainerBuilder().setLastCheck(check));
+        }
         // The program may have exited by itself just before the kill.
         if (state instanceof ContainerState.Exited exit && exit.code() == SIGKILL_EXIT_CODE) {
             stops.get(taskId).filter(stop -> stop.phase() == StopRecord.Phase.KILLED).ifPresent(stop -> {

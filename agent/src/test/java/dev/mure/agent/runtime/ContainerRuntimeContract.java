@@ -337,6 +337,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = startWithHealthCheck("echo no; echo answer; exit 1", RUN_UNTIL_STOPPED);
         ContainerHealth unhealthy = new ContainerHealth.Unhealthy("no answer");
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(unhealthy);
+        assertThat(runtime.lastFailedCheck(container)).get().returns("exit code 1", FailedCheck::outcome)
+                .matches(check -> check.output().strip().equals("no\nanswer"));
 
         stop(container);
 

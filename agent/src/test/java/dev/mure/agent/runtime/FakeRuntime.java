@@ -35,6 +35,7 @@ public final class FakeRuntime implements ContainerRuntime {
 
     private final Map<String, List<String>> outputs = new HashMap<>();
     private final Map<String, ContainerHealth> healthByTask = new HashMap<>();
+    private Optional<FailedCheck> failedCheck = Optional.empty();
     private final Map<String, List<PortConfig>> ports = new HashMap<>();
     private final List<ContainerRequest> requests = new ArrayList<>();
     private final Map<String, String> digests = new HashMap<>();
@@ -123,6 +124,16 @@ public final class FakeRuntime implements ContainerRuntime {
     /** Sets the log lines of the task's container. */
     public synchronized void setOutput(String taskId, List<String> lines) {
         outputs.put(taskId, lines);
+    }
+
+    /** Sets the last check of all containers. */
+    public synchronized void setFailedCheck(FailedCheck check) {
+        failedCheck = Optional.of(check);
+    }
+
+    @Override
+    public synchronized Optional<FailedCheck> lastFailedCheck(ContainerRef container) {
+        return failedCheck;
     }
 
     /** Sets the health of the task's container, effective from its start. */

@@ -419,15 +419,16 @@ class SessionClientTest {
             pushedImages.start(dialer, registry::pushedImagesInUse);
             AgentVolumes volumes = new AgentVolumes(new NodeScope("cluster", "node"), runtime, directory,
                     (_, _) -> new CompletableFuture<>(), outbox::report);
-            SessionClient client = new SessionClient("node", "worker",
-                    () -> description, List.of(join), file, registry, outbox,
+            NodeReports reports = new NodeReports("worker", () -> description, () -> "", Optional::empty, registry,
+                    cleanup, pushedImages, Optional.empty());
+            ManagerOrders orders = new ManagerOrders(registry,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
                             pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance(), List::of),
-                    cleanup, new ImagePrefetcher(runtime, pushedImages, registry::usesImage, () -> 0),
-                    pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
-                    dialer,
-                    settings,
-                    new Random(1), _ -> {}, () -> "", Optional::empty, Optional.empty());
+                    new RouteAssembler(routeTable -> routeListener.apply(routeTable)), cleanup,
+                    new ImagePrefetcher(runtime, pushedImages, registry::usesImage, () -> 0), pushedImages, volumes,
+                    Optional.empty(), _ -> {});
+            SessionClient client = new SessionClient("node", List.of(join), file, outbox, reports, orders, dialer,
+                    settings, new Random(1));
             thread = Thread.ofVirtual().name("agent").start(() -> {
                 try {
                     client.run();

@@ -195,7 +195,7 @@ class FailingEngineTest extends SupervisionTestBase {
     void aNewDesiredStateSkipsTheBackoff(boolean deleted) throws Exception {
         Duration hour = Duration.ofHours(1);
         registry.close();
-        registry = newRegistry(new SupervisionSettings(hour, hour, hour, hour, hour, hour));
+        registry = newRegistry(new SupervisionSettings(hour, hour, hour, hour, hour, hour, hour));
         registry.adopt("cluster");
         run("a");
         runtime.block("stop a");

@@ -36,10 +36,10 @@ abstract class SupervisionTestBase {
     static final NodeScope SCOPE = new NodeScope("cluster", "node");
     static final SupervisionSettings SETTINGS =
             new SupervisionSettings(Duration.ofMillis(1), Duration.ofMillis(5), TIMEOUT, Duration.ofMillis(20),
-                    Duration.ofSeconds(10), Duration.ofMinutes(1));
+                    Duration.ofSeconds(10), Duration.ofMinutes(1), Duration.ofMillis(20));
     static final SupervisionSettings SHORT_TIMEOUT_SETTINGS =
             new SupervisionSettings(Duration.ofMillis(1), Duration.ofMillis(5), Duration.ofMillis(50),
-                    Duration.ofMillis(20), Duration.ofSeconds(10), Duration.ofMillis(50));
+                    Duration.ofMillis(20), Duration.ofSeconds(10), Duration.ofMillis(50), Duration.ofMillis(20));
 
     final FakeRuntime runtime = new FakeRuntime();
     final Map<String, List<TaskStatus>> reports = new ConcurrentHashMap<>();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.TextFormat;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.ErrorReason.Code;
@@ -153,5 +154,38 @@ class TaskHealthTest extends SupervisionTestBase {
         assign("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_FAILED);
         assertThat(lastStatus("a").getError()).isEqualTo("task: unhealthy container: bad");
+    }
+
+    @Test
+    void aStartingTaskReportsItsLastCheckUntilItRuns() throws Exception {
+        registry.adopt("cluster");
+        runtime.setHealth("a", new ContainerHealth.Starting());
+        runtime.setFailedCheck(FailedCheck.exited(1, "no database"));
+        assign("a", TaskState.TASK_STATE_RUNNING);
+        awaitState("a", TaskState.TASK_STATE_STARTING);
+
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().hasLastCheck());
+        assertThat(lastStatus("a").getContainer().getLastCheck().getOutput()).isEqualTo("no database");
+        assertThat(lastStatus("a").getError()).isEmpty();
+        runtime.setHealth("a", new ContainerHealth.Healthy());
+        awaitState("a", TaskState.TASK_STATE_RUNNING);
+
+        assertThat(lastStatus("a").getContainer().hasLastCheck()).isFalse();
+        assertThat(states("a")).filteredOn(TaskState.TASK_STATE_STARTING::equals).hasSize(2);
+    }
+
+    @Test
+    void aRestartedAgentGoesOnCountingTheResults() throws Exception {
+        runtime.setHealth("a", new ContainerHealth.Starting());
+        runtime.setFailedCheck(FailedCheck.TIMED_OUT);
+        runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
+        registry.adopt("cluster");
+        Assignment.Builder assignment = observedRunning("a", 42).toBuilder().setObserved(TaskState.TASK_STATE_STARTING);
+        assignment.getContainerBuilder().getLastCheckBuilder().setOutcome("exit code 1").setNumber(4);
+
+        registry.apply(changed(assignment.build()));
+
+        awaitState("a", TaskState.TASK_STATE_STARTING);
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().getLastCheck().getNumber() == 5);
     }
 }

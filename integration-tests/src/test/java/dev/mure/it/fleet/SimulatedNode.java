@@ -7,6 +7,8 @@ import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.session.ManagerOrders;
+import dev.mure.agent.session.NodeReports;
 import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
@@ -114,11 +116,13 @@ final class SimulatedNode implements AutoCloseable {
                             0));
             AgentVolumes volumes = new AgentVolumes(new NodeScope(clusterId, id), runtime, directory.resolve("agent"),
                     (_, _) -> new CompletableFuture<>(), outbox::report);
-            new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
+            NodeReports reports = new NodeReports(name, () -> description, () -> "", Optional::empty, tasks, images,
+                    pushedImages, Optional.empty());
+            ManagerOrders orders = new ManagerOrders(tasks,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
                             _ -> RequestsCounted.getDefaultInstance(), List::of),
-                    images, prefetcher, pushedImages, volumes, new RouteAssembler(),
-                    dialer, settings, random, _ -> {}, () -> "", Optional::empty, Optional.empty()).run();
+                    new RouteAssembler(), images, prefetcher, pushedImages, volumes, Optional.empty(), _ -> {});
+            new SessionClient(id, managers, cluster, outbox, reports, orders, dialer, settings, random).run();
         }
     }
 

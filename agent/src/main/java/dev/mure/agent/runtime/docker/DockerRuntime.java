@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NetworkAttachments;
@@ -336,6 +337,12 @@ public final class DockerRuntime implements ContainerRuntime {
     public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException {
         return health.await(container, lastSeen);
+    }
+
+    @Override
+    public Optional<FailedCheck> lastFailedCheck(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
+        return health.lastFailure(container);
     }
 
     @Override

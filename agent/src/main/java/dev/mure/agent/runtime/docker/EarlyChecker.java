@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.SocketTables;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
@@ -45,6 +46,7 @@ final class EarlyChecker {
     private final Instant watchedSince = Instant.now();
     /** Null until the container listens. */
     private @Nullable EarlyCheckSchedule schedule;
+    private Optional<FailedCheck> lastFailure = Optional.empty();
 
     EarlyChecker(EngineConnection engine, ContainerRef container) {
         this.engine = engine;
@@ -96,8 +98,13 @@ final class EarlyChecker {
         try {
             Optional<Duration> timeout = next.timeout(command, now, engineHasStartInterval());
             if (timeout.isPresent()) {
-                boolean passed = new HealthCheckExec(engine, container).passes(command.commandLine(), timeout.get());
-                health = passed ? new ContainerHealth.Provisional(true) : failed;
+                Optional<FailedCheck> failure =
+                        new HealthCheckExec(engine, container).run(command.commandLine(), timeout.get());
+                // A check that had to make way for the engine's next one says nothing about the program.
+                if (!failure.equals(Optional.of(FailedCheck.TIMED_OUT))) {
+                    lastFailure = failure;
+                }
+                health = failure.isEmpty() ? new ContainerHealth.Provisional(true) : failed;
                 next = next.after(now, Instant.now());
             }
         } catch (EngineApiException e) {
@@ -106,6 +113,11 @@ final class EarlyChecker {
         }
         schedule = health.equals(known) ? next : next.withNewResult(Instant.now());
         return health;
+    }
+
+    /** Returns the last early check that ended by itself; empty if it passed or there is none. */
+    Optional<FailedCheck> lastFailure() {
+        return lastFailure;
     }
 
     /** Returns the time until the next call of {@link #checkIfDue}. */

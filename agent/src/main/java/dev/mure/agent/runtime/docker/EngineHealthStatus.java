@@ -6,6 +6,7 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.FailedCheck;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -107,6 +108,16 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
                 .map(EngineHealthStatus::output)
                 .findFirst()
                 .orElse("");
+    }
+
+    /** Returns empty if the check passed. */
+    static Optional<FailedCheck> failure(HealthStateLog check) {
+        if (isIncomplete(check)) {
+            return Optional.of(FailedCheck.incomplete(output(check)));
+        }
+        return exitCode(check) == 0
+                ? Optional.empty()
+                : Optional.of(FailedCheck.exited(exitCode(check), output(check)));
     }
 
     private static boolean wasAborted(HealthStateLog check) {

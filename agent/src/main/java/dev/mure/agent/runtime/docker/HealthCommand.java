@@ -4,6 +4,7 @@ import com.github.dockerjava.api.command.HealthState;
 import com.github.dockerjava.api.command.HealthStateLog;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.HealthCheck;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthTimings;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,9 +24,11 @@ import org.jspecify.annotations.Nullable;
  * @param idleSince the end of the engine's last check, or else the start of the container
  * @param lastWait the time that the engine waited before its last check
  * @param execIds the commands that are being executed in the container
+ * @param lastFailure the engine's last check, if it failed
  */
 record HealthCommand(List<String> commandLine, Duration interval, Duration timeout, Duration startInterval,
-        Instant startPeriodEnd, Instant idleSince, Duration lastWait, boolean paused, List<String> execIds) {
+        Instant startPeriodEnd, Instant idleSince, Duration lastWait, boolean paused, List<String> execIds,
+        Optional<FailedCheck> lastFailure) {
 
     private static final List<String> DEFAULT_SHELL = List.of("/bin/sh", "-c");
     /** A check that the engine has not begun this long after its expected time was not due then. */
@@ -43,9 +46,11 @@ record HealthCommand(List<String> commandLine, Duration interval, Duration timeo
         Instant started = Instant.parse(startedAt);
         Instant idleSince = started;
         Duration lastWait = Duration.ZERO;
+        Optional<FailedCheck> lastFailure = Optional.empty();
         for (HealthStateLog entry : Objects.requireNonNullElse(health.getLog(), List.<HealthStateLog>of())) {
             lastWait = Duration.between(idleSince, Instant.parse(entry.getStart()));
             idleSince = Instant.parse(entry.getEnd());
+            lastFailure = EngineHealthStatus.failure(entry);
         }
         boolean paused = !"running".equals(response.getState().getStatus());
         return Optional.of(new HealthCommand(commandLine(check.getTest(), response),
@@ -54,7 +59,7 @@ record HealthCommand(List<String> commandLine, Duration interval, Duration timeo
                 ContainerLabels.startInterval(Objects.requireNonNullElse(response.getConfig().getLabels(), Map.of()))
                         .orElse(orDefault(check.getStartInterval(), HealthTimings.DEFAULT_START_INTERVAL)),
                 started.plus(orDefault(check.getStartPeriod(), 0)), idleSince, lastWait, paused,
-                Objects.requireNonNullElse(response.getExecIds(), List.of())));
+                Objects.requireNonNullElse(response.getExecIds(), List.of()), lastFailure));
     }
 
     private static List<String> commandLine(List<String> test, InspectContainerResponse response) {

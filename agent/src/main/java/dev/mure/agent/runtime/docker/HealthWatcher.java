@@ -3,6 +3,7 @@ package dev.mure.agent.runtime.docker;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
@@ -36,6 +37,9 @@ final class HealthWatcher {
     /** Carries a container's schedule from a provisional result to the next call, which follows at once. */
     private final Map<ContainerRef, EarlyChecker> suspended = new ConcurrentHashMap<>();
 
+    /** The last early check of each container that is awaited, if it failed. */
+    private final Map<ContainerRef, FailedCheck> earlyFailures = new ConcurrentHashMap<>();
+
     /** Inspects the current state of a container. */
     @FunctionalInterface
     interface Inspector {
@@ -67,6 +71,7 @@ final class HealthWatcher {
                     return Optional.of(new ContainerHealth.Healthy(early.waitForEngine(inspection)));
                 } else if (awaitsEngine(lastSeen, health) && early.appliesTo(inspection)) {
                     ContainerHealth checked = early.checkIfDue(inspection, lastSeen);
+                    early.lastFailure().ifPresent(failure -> earlyFailures.put(container, failure));
                     if (!checked.equals(lastSeen)) {
                         suspended.put(container, early);
                         return Optional.of(checked);
@@ -88,7 +93,18 @@ final class HealthWatcher {
                     subscription.await(INCONCLUSIVE_POLL_INTERVAL);
                 }
             }
+        } finally {
+            earlyFailures.remove(container);
         }
+    }
+
+    /** Returns the last check if it failed. Only the engine's checks have output, so they stand for equal early ones. */
+    Optional<FailedCheck> lastFailure(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        Optional<FailedCheck> ofEngine = inspector.inspect(container).healthCommand()
+                .flatMap(HealthCommand::lastFailure);
+        Optional<FailedCheck> early = Optional.ofNullable(earlyFailures.get(container));
+        return ofEngine.filter(failure -> early.isEmpty() || early.get().outcome().equals(failure.outcome()))
+                .or(() -> early);
     }
 
     private static boolean awaitsEngine(ContainerHealth lastSeen, EngineHealthStatus health) {

@@ -3,6 +3,7 @@ package dev.mure.agent.runtime.process;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.agent.runtime.health.HealthCheckState;
 import java.io.IOException;
@@ -30,6 +31,7 @@ final class HealthMonitor {
     private final ProcessLauncher launcher;
 
     private volatile HealthCheckState checkState;
+    private volatile Optional<FailedCheck> lastFailure = Optional.empty();
     // Accessed only by the waiting thread.
     private long dueNanos;
     /** The scheduled time between the previous check, or the task's start, and the check that is due. */
@@ -49,6 +51,10 @@ final class HealthMonitor {
 
     ContainerHealth health() {
         return checkState.health();
+    }
+
+    Optional<FailedCheck> lastFailure() {
+        return lastFailure;
     }
 
     /** Runs checks until the health differs from {@code seen}. Returns empty if the task is not running. */
@@ -71,6 +77,7 @@ final class HealthMonitor {
         if (!(directory.state() instanceof ContainerState.Running)) {
             return;
         }
+        lastFailure = result.failure();
         if (result.succeeded() && checkState.health() instanceof ContainerHealth.Starting) {
             checkState = new HealthCheckState(new ContainerHealth.Healthy(Duration.ofNanos(delayNanos)), 0);
         } else {
@@ -89,7 +96,7 @@ final class HealthMonitor {
         try {
             command.add(plan.resolveExecutable(plan.health().test()).toString());
         } catch (ContainerRuntimeException e) {
-            return new HealthCheckResult(false, e.reason());
+            return HealthCheckResult.failed(FailedCheck.incomplete(e.reason()), e.reason());
         }
         command.addAll(plan.health().test().subList(1, plan.health().test().size()));
         ProcessBuilder builder = launcher.builder(plan, command)
@@ -99,9 +106,12 @@ final class HealthMonitor {
         Process process = builder.start();
         try {
             if (process.waitFor(plan.health().timeout(), TimeUnit.NANOSECONDS)) {
-                return new HealthCheckResult(process.exitValue() == 0, String.join("\n", output.tail(OUTPUT_LINES)));
+                String printed = String.join("\n", output.tail(OUTPUT_LINES));
+                return process.exitValue() == 0
+                        ? HealthCheckResult.passed(printed)
+                        : HealthCheckResult.failed(FailedCheck.exited(process.exitValue(), printed), printed);
             }
-            return new HealthCheckResult(false, "Health check exceeded timeout ("
+            return HealthCheckResult.failed(FailedCheck.TIMED_OUT, "Health check exceeded timeout ("
                     + Duration.ofNanos(plan.health().timeout()).toMillis() + " ms)");
         } finally {
             if (process.isAlive()) {

@@ -11,6 +11,7 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
@@ -313,6 +314,11 @@ public final class ProcessRuntime implements ContainerRuntime {
         } catch (IOException | UncheckedIOException e) {
             throw infrastructureError(directory.path(), e);
         }
+    }
+
+    @Override
+    public Optional<FailedCheck> lastFailedCheck(ContainerRef container) {
+        return Optional.ofNullable(monitors.get(container.taskId())).flatMap(HealthMonitor::lastFailure);
     }
 
     @Override

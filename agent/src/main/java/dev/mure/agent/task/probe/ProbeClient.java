@@ -1,5 +1,6 @@
 package dev.mure.agent.task.probe;
 
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.node.Deadline;
 import dev.mure.node.template.GoDuration;
@@ -16,6 +17,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,7 +34,7 @@ final class ProbeClient {
     private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
     /** The statuses with which programs reject a host: Django 400, Rails 403, and 421 as HTTP defines it. */
     private static final Set<Integer> HOST_REJECTIONS = Set.of(400, 403, 421);
-    private static final HealthCheckResult PASSED = new HealthCheckResult(true, "");
+    private static final HealthCheckResult PASSED = HealthCheckResult.passed("");
 
     private final Socket socket;
     private final InputStream in;
@@ -65,11 +67,12 @@ final class ProbeClient {
 
     private static HealthCheckResult result(HealthProbe probe, int status) {
         if (REDIRECTS.contains(status)) {
-            return new HealthCheckResult(true, "the health probe gets a redirect, which passes even if the page is"
+            return HealthCheckResult.passed("the health probe gets a redirect, which passes even if the page is"
                     + " broken: " + describe(probe, withRequest(probe, status, "forces HTTPS or its domain")));
         }
         if (HOST_REJECTIONS.contains(status)) {
-            return new HealthCheckResult(false, describe(probe, withRequest(probe, status, "checks the host")),
+            String outcome = withRequest(probe, status, "checks the host");
+            return new HealthCheckResult(Optional.of(new FailedCheck(outcome, "")), describe(probe, outcome),
                     probe.getHttpHost().isEmpty() ? Code.DEFAULT_PROBE_HOST_REJECTED : Code.PROBE_HOST_REJECTED);
         }
         return status >= 400 ? failure(probe, "status " + status) : PASSED;
@@ -84,7 +87,7 @@ final class ProbeClient {
     }
 
     static HealthCheckResult failure(HealthProbe probe, String reason) {
-        return new HealthCheckResult(false, describe(probe, reason));
+        return HealthCheckResult.failed(new FailedCheck(reason, ""), describe(probe, reason));
     }
 
     private static String describe(HealthProbe probe, String outcome) {

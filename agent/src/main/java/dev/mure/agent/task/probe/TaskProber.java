@@ -6,6 +6,7 @@ import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.node.RestartingLoop;
@@ -36,6 +37,7 @@ public final class TaskProber {
     private @Nullable Thread thread;
     private volatile ContainerHealth health = new ContainerHealth.Starting();
     private volatile Optional<String> warning = Optional.empty();
+    private volatile Optional<FailedCheck> lastFailure = Optional.empty();
 
     /**
      * @param retryDelay the delay after a probe that has no result, because the engine did not respond
@@ -59,6 +61,11 @@ public final class TaskProber {
 
     public ContainerHealth health() {
         return health;
+    }
+
+    /** Returns the last probe; empty if it passed or none has ended yet. */
+    public Optional<FailedCheck> lastFailure() {
+        return lastFailure;
     }
 
     /** Returns the output of the last probe that passed, which describes a redirect; empty before the first one. */
@@ -104,6 +111,7 @@ public final class TaskProber {
                     throw new InterruptedException();
                 }
                 if (result.isPresent()) {
+                    lastFailure = result.get().failure();
                     schedule = schedule.after(result.get(), began, System.nanoTime() - origin);
                     publish(schedule.state().health(),
                             result.get().succeeded() ? Optional.of(result.get().output()) : warning);

@@ -41,7 +41,7 @@ class EarlyCheckScheduleTest {
             int engine, long listeningSince, long lastEnd, long lastDuration, long now, @Nullable Long timeout) {
         HealthCommand command = new HealthCommand(List.of("true"), Duration.ofSeconds(interval), Duration.ofSeconds(30),
                 Duration.ofSeconds(startInterval), Instant.ofEpochSecond(startPeriod), Instant.EPOCH, Duration.ZERO,
-                false, List.of());
+                false, List.of(), Optional.empty());
         EarlyCheckSchedule schedule = new EarlyCheckSchedule(Instant.ofEpochMilli(listeningSince),
                 Instant.ofEpochMilli(lastEnd), Duration.ofMillis(lastDuration), Optional.empty());
 
@@ -61,7 +61,7 @@ class EarlyCheckScheduleTest {
             """)
     void goesOnAfterAPass(String name, int lastChange, int lastEnd, int lastDuration, int due) {
         HealthCommand command = new HealthCommand(List.of("true"), Duration.ofMinutes(20), Duration.ofSeconds(30),
-                Duration.ofSeconds(5), Instant.EPOCH, Instant.EPOCH, Duration.ZERO, false, List.of());
+                Duration.ofSeconds(5), Instant.EPOCH, Instant.EPOCH, Duration.ZERO, false, List.of(), Optional.empty());
         Instant pass = Instant.ofEpochSecond(100);
         EarlyCheckSchedule schedule = new EarlyCheckSchedule(Instant.EPOCH, pass, Duration.ZERO, Optional.empty())
                 .withNewResult(pass).withNewResult(pass.plusSeconds(lastChange))
@@ -81,7 +81,7 @@ class EarlyCheckScheduleTest {
 
         assertThat(command).isEqualTo(new HealthCommand(List.of("/bin/bash", "-ec", "check it"), Duration.ofSeconds(30),
                 Duration.ofSeconds(30), Duration.ofSeconds(5), Instant.EPOCH, Instant.ofEpochSecond(31),
-                Duration.ofSeconds(30), false, List.of("other")));
+                Duration.ofSeconds(30), false, List.of("other"), Optional.empty()));
         assertThat(
                 new EarlyCheckSchedule(Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Optional.empty()).timeout(command,
                         Instant.ofEpochSecond(40), false))

@@ -1,12 +1,14 @@
 package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.TextFormat;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskSpec;
@@ -19,6 +21,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,19 @@ class EarlyChecksOnEngineTest {
             runtime.remove(container);
             docker("network", "rm", "database");
         }
+    }
+
+    @Test
+    void anEarlyFailureIsKnownBeforeTheEngineChecks() throws Exception {
+        ContainerRef container = start(SERVER, "health { test: ['CMD-SHELL', '[ -e /tmp/up ] || exit 3'] }");
+        FutureTask<Optional<ContainerHealth>> health = new FutureTask<>(() -> runtime.awaitHealth(container, STARTING));
+        Thread.ofVirtual().start(health);
+
+        await().untilAsserted(() -> assertThat(runtime.lastFailedCheck(container)).contains(FailedCheck.exited(3, "")));
+        exec(container, "touch /tmp/up");
+
+        assertThat(health.get()).contains(PASSING);
+        assertThat(runtime.lastFailedCheck(container)).isEmpty();
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.mure.agent.runtime.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.agent.runtime.health.HealthCheckState;
 import java.util.List;
@@ -40,7 +41,9 @@ class HealthCheckStateTest {
         long age = 0;
         for (String check : checks.isEmpty() ? new String[0] : checks.split(" ", -1)) {
             age = Long.parseLong(check.substring(0, check.length() - 1));
-            state = state.after(new HealthCheckResult(check.endsWith("+"), "at " + age), age, CHECK);
+            state = state.after(check.endsWith("+")
+                    ? HealthCheckResult.passed("at " + age)
+                    : HealthCheckResult.failed(FailedCheck.TIMED_OUT, "at " + age), age, CHECK);
         }
         assertThat(state.health()).isEqualTo(switch (health) {
             case "starting" -> new ContainerHealth.Starting();

@@ -2,6 +2,7 @@ package dev.mure.agent.task.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.HealthProbe;
@@ -39,8 +40,9 @@ class ProbeClientTest {
     void theFinalStatusDecides(String response, @Nullable String failure) throws IOException {
         try (ScriptedServer server = new ScriptedServer(response.replace("~", "\r\n"))) {
             assertThat(ProbeClient.probe(HTTP, server.address(), TIMEOUT)).isEqualTo(failure == null
-                    ? new HealthCheckResult(true, "")
-                    : new HealthCheckResult(false, "GET /up?full=1 on port 8080: " + failure));
+                    ? HealthCheckResult.passed("")
+                    : HealthCheckResult.failed(new FailedCheck(failure, ""),
+                            "GET /up?full=1 on port 8080: " + failure));
             assertThat(server.requests()).containsExactly(List.of("GET /up?full=1 HTTP/1.1", "Host: localhost:8080",
                     "User-Agent: mure-probe", "Accept: */*", "Connection: close"));
         }
@@ -50,7 +52,7 @@ class ProbeClientTest {
     void aProbeWithAHostLooksLikeARequestOverHttps() throws IOException {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.OK)) {
             assertThat(ProbeClient.probe(HTTP.toBuilder().setHttpHost("a.test").build(), server.address(), TIMEOUT))
-                    .isEqualTo(new HealthCheckResult(true, ""));
+                    .isEqualTo(HealthCheckResult.passed(""));
             assertThat(server.requests()).containsExactly(List.of("GET /up?full=1 HTTP/1.1", "Host: a.test",
                     "X-Forwarded-Proto: https", "User-Agent: mure-probe", "Accept: */*", "Connection: close"));
         }

@@ -3,6 +3,7 @@ package dev.mure.agent.task.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.health.HealthCheckResult;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProbeScheduleTest {
 
+    private static final HealthCheckResult FAILED = HealthCheckResult.failed(FailedCheck.TIMED_OUT, "");
     private static final long MILLI = Duration.ofMillis(1).toNanos();
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
@@ -35,7 +37,7 @@ class ProbeScheduleTest {
         long now = 0;
         while (schedule.state().health() instanceof ContainerHealth.Starting) {
             now += schedule.delay(now);
-            schedule = schedule.after(new HealthCheckResult(now >= servesAfter * MILLI, ""), now, now);
+            schedule = schedule.after(now >= servesAfter * MILLI ? HealthCheckResult.passed("") : FAILED, now, now);
         }
 
         assertThat(schedule.state().health()).isEqualTo(
@@ -50,7 +52,7 @@ class ProbeScheduleTest {
         long now = 0;
         while (schedule.state().health() instanceof ContainerHealth.Healthy) {
             now += schedule.delay(now);
-            schedule = schedule.after(new HealthCheckResult(false, ""), now, now);
+            schedule = schedule.after(FAILED, now, now);
         }
 
         assertThat(now).isEqualTo(60 * SECOND);

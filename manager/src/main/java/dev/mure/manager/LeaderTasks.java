@@ -62,7 +62,7 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MANAGER_CHECK_INTERVAL = Duration.ofMillis(500);
     private static final Duration DATA_KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
-    /** Short, because an update waits for each of its held stops. Most polls find none. */
+    /** Short, because an update waits for each of its deferred stops. Most polls find none. */
     private static final Duration STOP_RELEASE_INTERVAL = Duration.ofMillis(50);
     private static final Duration STACK_RECONCILE_INTERVAL = Duration.ofMillis(100);
     private static final Duration CERTIFICATE_INTERVAL = Duration.ofMillis(200);

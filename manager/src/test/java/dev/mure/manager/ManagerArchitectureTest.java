@@ -8,14 +8,22 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
 import dev.mure.docker.text.ByteSize;
+import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.StartGate;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.TaskState;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the dependency rules that docs/developers/architecture.md defines for the manager's packages. */
@@ -46,6 +54,27 @@ class ManagerArchitectureTest {
     @Test
     void packagesFormNoCycles() {
         slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(MANAGER);
+    }
+
+    /** {@code Plan.Builder.setDesiredState} refuses to start a task, so these are all the ways. */
+    @Test
+    void tasksStartOnlyThroughTheStartGate() {
+        List<JavaMethod> starts = Stream.concat(MANAGER.get(Plan.Builder.class).getMethods().stream(),
+                MANAGER.get(NewTask.class).getMethods().stream())
+                .filter(method -> List.of("start", "startAfterStopOf", "alongside", "running")
+                        .contains(method.getName()))
+                .toList();
+
+        assertThat(starts).hasSize(4);
+        assertThat(starts.stream().flatMap(method -> method.getCallsOfSelf().stream()).map(JavaAccess::getOriginOwner))
+                .allMatch(starter -> starter.getAccessesFromSelf().stream()
+                        .anyMatch(access -> access.getTargetOwner().isEquivalentTo(StartGate.class)
+                                && access.getName().startsWith("isOpen")),
+                        "asks the gate");
+        noClasses().that().resideInAnyPackage(packagePattern("planning"), packagePattern("operations"))
+                // FailurePlanner builds only the record of a task that has ended.
+                .and().doNotHaveSimpleName("NewTask").and().doNotHaveSimpleName("FailurePlanner")
+                .should().callMethod(DesiredState.Builder.class, "setState", TaskState.class).check(MANAGER);
     }
 
     @Test

@@ -13,10 +13,10 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.storage.BackupLocations;
-import dev.mure.manager.planning.storage.PathCopies;
-import dev.mure.manager.planning.storage.PathSurveys;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.backups.BackupLocations;
+import dev.mure.manager.planning.storage.location.PathCopies;
+import dev.mure.manager.planning.storage.location.PathSurveys;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.RaftBootstrap;
@@ -55,6 +55,7 @@ import dev.mure.v1.FailureHistory;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
+import dev.mure.v1.LastCheck;
 import dev.mure.v1.Leadership;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -579,6 +580,24 @@ class ManagerStoredFormatsTest {
     void readsAChainThatDropsOutboundTraffic() throws Exception {
         try (InputStream in = resource("outbound.chain")) {
             assertThat(HostCondition.DroppingChain.parseFrom(in).getOutbound()).isTrue();
+        }
+    }
+
+    @Test
+    void readsALastCheckAndAFailedDeployment() throws Exception {
+        try (InputStream check = resource("last-check.container"); InputStream failed = resource("failed.deployment")) {
+            assertThat(ContainerStatus.parseFrom(check).getLastCheck()).isEqualTo(
+                    LastCheck.newBuilder().setOutcome("exit code 1").setOutput("no database").setNumber(2).build());
+            assertThat(StackDeployment.parseFrom(failed)).returns(List.of("app:2"), StackDeployment::getImagesList)
+                    .returns("shop_web failed", StackDeployment::getError);
+        }
+    }
+
+    @Test
+    void readsWhetherANodeIsHeldAndSinceWhenItIsDown() throws Exception {
+        try (InputStream in = resource("held-and-down.node")) {
+            assertThat(Node.parseFrom(in)).matches(Node::getHeld).returns(77L,
+                    node -> node.getDownSince().getSeconds());
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.manager.notifications;
 
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.notifications.NotificationPlanner;
 import dev.mure.manager.planning.notifications.NotificationQueue;
 import dev.mure.manager.replication.leader.DecisionResult;

@@ -78,7 +78,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      *
      * <p>A task that was deleted while it used capacity on a node counts as changed too, and so do the other tasks in a
      * deleted task's slot, which may have been waiting for the deletion. So do tasks whose service got a new registry
-     * login, and held-back tasks that may have been waiting for a removed service or a move. A change of the cluster's settings
+     * login, and gated tasks that may have been waiting for a removed service or a move. A change of the cluster's settings
      * affects everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
@@ -97,8 +97,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
             });
         }
         ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
-        heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
-        heldBackByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
+        blockedByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
+        blockedByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
         SortedSet<String> nodes = nodesOfMoves(delta, after);
         if (!nodes.isEmpty()) {
             after.unassignedTasks().forEach(task -> tasks.add(task.getId()));
@@ -128,10 +128,10 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
     }
 
     /**
-     * Returns the held-back tasks on nodes where a task has become, or ceased to be, a task of a removed service; also
+     * Returns the gated tasks on nodes where a task has become, or ceased to be, a task of a removed service; also
      * the unassigned ones when such a service's revisions are deleted.
      */
-    private static Stream<Task> heldBackByRemovals(ClusterState before, StateDelta delta, ClusterState after) {
+    private static Stream<Task> blockedByRemovals(ClusterState before, StateDelta delta, ClusterState after) {
         List<String> removed = delta.services().stream().filter(id -> isRemoved(before, id) || isRemoved(after, id))
                 .toList();
         if (removed.isEmpty()) {
@@ -156,10 +156,10 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
     }
 
     /**
-     * Returns the held-back tasks that may have been waiting for the data of a task that has ended: any task for a
+     * Returns the gated tasks that may have been waiting for the data of a task that has ended: any task for a
      * one-off task, and one-off tasks for any task. The data may be a volume that all nodes mount.
      */
-    private static Stream<Task> heldBackByRuns(ClusterState before, StateDelta delta, ClusterState after) {
+    private static Stream<Task> blockedByRuns(ClusterState before, StateDelta delta, ClusterState after) {
         List<Task> ended = Stream.concat(delta.tasks().stream(), delta.removedTasks().keySet().stream())
                 .flatMap(id -> before.task(id).stream())
                 .filter(task -> TaskStates.occupiesNode(task)

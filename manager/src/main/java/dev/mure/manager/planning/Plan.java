@@ -8,7 +8,6 @@ import dev.mure.v1.GenericResource;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NetworkAddress;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.OrphanTask;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RevisionKey;
@@ -47,7 +46,16 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
             add(Mutation.newBuilder().setCreateTask(task));
         }
 
+        /** Sets the desired state to RUNNING. The caller must have asked the {@code StartGate}. */
+        public void start(Task task) {
+            add(Mutation.newBuilder().setSetDesiredState(
+                    SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_RUNNING)));
+        }
+
         public void setDesiredState(Task task, TaskState state) {
+            if (state == TaskState.TASK_STATE_RUNNING) {
+                throw new IllegalArgumentException("task " + task.getId() + " must be started through the start gate");
+            }
             add(Mutation.newBuilder()
                     .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
         }
@@ -163,9 +171,8 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
             add(Mutation.newBuilder().setRemoveObject(id));
         }
 
-        public void setNodeState(String nodeId, NodeState state, String message) {
-            add(Mutation.newBuilder()
-                    .setSetNodeState(SetNodeState.newBuilder().setNodeId(nodeId).setState(state).setMessage(message)));
+        public void setNodeState(SetNodeState.Builder change) {
+            add(Mutation.newBuilder().setSetNodeState(change));
         }
 
         /** Schedules the object to be reconciled again at the given state time. The earliest time wins. */

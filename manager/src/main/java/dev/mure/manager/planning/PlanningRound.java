@@ -17,7 +17,7 @@ import java.util.function.Function;
 
 /**
  * Runs planners in a fixed order until none has anything to add. Each planner sees the state that results from the
- * preceding plans. All their mutations form one decision and are committed together.
+ * preceding plans. The leader may commit their mutations in several entries, so every prefix must be safe to apply.
  */
 public final class PlanningRound {
 

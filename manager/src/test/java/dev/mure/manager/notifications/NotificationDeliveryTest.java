@@ -9,7 +9,7 @@ import dev.mure.manager.operations.receiver.AddReceiver;
 import dev.mure.manager.operations.receiver.ReceiverLookup;
 import dev.mure.manager.operations.receiver.RemoveReceiver;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.notifications.NotificationQueue;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.SetNodeState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ class PlanningRoundTest {
             invocations.add("second " + changed.nodes());
             Plan.Builder plan = new Plan.Builder();
             if (changed.nodes().contains("n1")) {
-                plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
+                plan.setNodeState(SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_DOWN));
             }
             return plan.build();
         };
@@ -55,7 +56,7 @@ class PlanningRoundTest {
         Planner yielding = (state, changed, now) -> {
             reconciled.addAll(changed.nodes());
             Plan.Builder plan = new Plan.Builder();
-            plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
+            plan.setNodeState(SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_DOWN));
             plan.yieldRound(TimerKey.node("n1"));
             return plan.build();
         };
@@ -88,7 +89,7 @@ class PlanningRoundTest {
 
     private static Plan nodeStatePlan(NodeState state) {
         Plan.Builder plan = new Plan.Builder();
-        plan.setNodeState("n1", state, "");
+        plan.setNodeState(SetNodeState.newBuilder().setNodeId("n1").setState(state));
         return plan.build();
     }
 }

@@ -9,7 +9,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.storage.location.NodeRemoval;
 import dev.mure.manager.replication.leader.TermStart;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -124,7 +124,7 @@ final class ScenarioNodes {
         TaskState observed = task.getStatus().getState();
         String image = ScenarioService.image(leader.state(), task);
         if (TaskStates.isTerminal(task) || task.getNodeId().isEmpty()
-                || (HeldStops.isHeld(leader.state(), task) && hasShutdownDelay(task))) {
+                || (DeferredStops.isDeferred(leader.state(), task) && hasShutdownDelay(task))) {
             return Optional.empty();
         } else if (!TaskStates.isDesired(task)) {
             boolean isBusy = image.contains("busy") && TaskStates.isBefore(TaskState.TASK_STATE_READY, observed);

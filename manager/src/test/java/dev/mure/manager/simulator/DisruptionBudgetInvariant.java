@@ -90,7 +90,7 @@ final class DisruptionBudgetInvariant {
     private static boolean isUnavailable(ClusterState state, ObservedSlot slot) {
         return !slot.desiredTasks().isEmpty() && slot.tasks()
                 .stream()
-                .noneMatch(task -> ObservedTasks.holdsSlot(state, task) && TaskStates.isRunning(task));
+                .noneMatch(task -> ObservedTasks.fillsSlot(state, task) && TaskStates.isRunning(task));
     }
 
     /**
@@ -112,7 +112,7 @@ final class DisruptionBudgetInvariant {
     }
 
     private static boolean isExpectedSoon(ClusterState state, Service service, Task task) {
-        return ObservedTasks.holdsSlot(state, task) && !ObservedTasks.isUnassigned(task)
+        return ObservedTasks.fillsSlot(state, task) && !ObservedTasks.isUnassigned(task)
                 && task.getRestart().getInARow() < 3
                 && state.clockMillis() - task.getStatus().getClockMillis() < ObservedRollouts
                         .startDeadlineMillis(policy(state, service));

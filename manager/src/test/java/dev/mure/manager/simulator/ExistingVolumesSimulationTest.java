@@ -3,7 +3,7 @@ package dev.mure.manager.simulator;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.StackDecisions;
-import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

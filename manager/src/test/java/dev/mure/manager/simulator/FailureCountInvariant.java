@@ -79,7 +79,7 @@ final class FailureCountInvariant {
                 && observed.infrastructureFailures.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
                 slot.otherTasks(task).stream()
-                        .noneMatch(other -> ObservedTasks.holdsSlot(before, other) && current.isUpToDate(other));
+                        .noneMatch(other -> ObservedTasks.fillsSlot(before, other) && current.isUpToDate(other));
         if (excused) {
             return;
         }

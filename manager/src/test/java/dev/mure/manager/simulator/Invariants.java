@@ -172,7 +172,7 @@ final class Invariants {
         List<Task> blocking = slot.otherTasks(task)
                 .stream()
                 .filter(other -> !ObservedTasks.isReleased(after, other)
-                        || ObservedTasks.holdsSlot(after, other))
+                        || ObservedTasks.fillsSlot(after, other))
                 .filter(other -> other.getDesired().getState() != TaskState.TASK_STATE_READY)
                 .filter(other -> TaskStates.isDesired(other)
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
@@ -243,7 +243,7 @@ final class Invariants {
         }
         ObservedSlot slot = slotOf(after, task);
         List<Task> remaining =
-                slot.desiredTasks().stream().filter(other -> ObservedTasks.holdsSlot(after, other)).toList();
+                slot.desiredTasks().stream().filter(other -> ObservedTasks.fillsSlot(after, other)).toList();
         boolean served = remaining.stream().anyMatch(TaskStates::isRunning);
         boolean redundant = remaining.stream().anyMatch(other -> ObservedTasks.mayBeRunning(after, other)
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
@@ -251,7 +251,11 @@ final class Invariants {
         ObservedRelease current = new ObservedRelease(after, service);
         boolean wasWaiting = !TaskStates.hasStarted(task)
                 && after.task(old.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
-        if (wasWaiting && !redundant) {
+        if (hasFailedUnprepared(after, task) && current.isUpToDate(task) && !redundant
+                && !ObservedTasks.mustLeaveNode(after, old)) {
+            Invariant.STOP_HAS_REASON.check(remaining.stream().anyMatch(other -> !current.isUpToDate(other)),
+                    "a failed task is cancelled without a fallback", task);
+        } else if (wasWaiting && !redundant) {
             // It served nothing, so its successor need not be prepared.
             Invariant.STOP_HAS_REASON.check(!remaining.isEmpty(), "a cancelled task has no successor", task);
             Invariant.STOP_HAS_REASON.check(!current.isUpToDate(task) || ObservedTasks.mustLeaveNode(after, old),
@@ -276,6 +280,13 @@ final class Invariants {
         if (TaskStates.isRunning(task) && !served) {
             budget.onSlotStopped(before, after, service, task.getSlot());
         }
+    }
+
+    /** True if the rollout has given up on a task that was never prepared, so that its slot falls back. */
+    private static boolean hasFailedUnprepared(ClusterState state, Task task) {
+        return TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
+                && state.rollout(task.getServiceId()).stream().flatMap(rollout -> rollout.getSlotsList().stream())
+                        .anyMatch(slot -> slot.getFailedTaskId().equals(task.getId()));
     }
 
     private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {
@@ -323,7 +334,7 @@ final class Invariants {
             boolean ran = tasks.stream().filter(task -> current.isUpToDate(task) || earlier.isInCurrentRun(task))
                     .anyMatch(task -> ObservedTasks.hasSucceeded(after, task) || ObservedTasks.isServing(after, task)
                             || (TaskStates.isRunning(task) && before.task(task.getId())
-                                    .filter(old -> ObservedTasks.holdsSlot(before, old)).isPresent()));
+                                    .filter(old -> ObservedTasks.fillsSlot(before, old)).isPresent()));
             Invariant.STABLE_HAS_RUN.check(ran, "a slot does not run the revision", tasks);
         }
     }

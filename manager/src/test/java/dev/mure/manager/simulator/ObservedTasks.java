@@ -45,7 +45,7 @@ final class ObservedTasks {
     }
 
     /** True if the task serves, or is expected to. */
-    static boolean holdsSlot(ClusterState state, Task task) {
+    static boolean fillsSlot(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task);
     }
 

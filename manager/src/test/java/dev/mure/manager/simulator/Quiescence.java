@@ -1,7 +1,7 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;

@@ -122,7 +122,7 @@ final class RolloutInvariants {
                 .filter(slot -> ObservedSlot.of(before, service.getId(), slot)
                         .tasks()
                         .stream()
-                        .noneMatch(task -> current.isUpToDate(task) && ObservedTasks.holdsSlot(before, task)
+                        .noneMatch(task -> current.isUpToDate(task) && ObservedTasks.fillsSlot(before, task)
                                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING))
                 .collect(Collectors.toSet());
         if (newlyStarted.isEmpty()) {
@@ -340,7 +340,7 @@ final class RolloutInvariants {
         // spec already.
         boolean existing = before.task(task.getId()).isPresent();
         boolean leftOver = before.task(predecessor.get().getId())
-                .filter(old -> !TaskStates.isDesired(old) || (existing && !ObservedTasks.holdsSlot(after, old)))
+                .filter(old -> !TaskStates.isDesired(old) || (existing && !ObservedTasks.fillsSlot(after, old)))
                 .isPresent();
         Invariant.REPLACED_IN_TURN.check(leftOver || isSlotStarted(rollout, task.getSlot()),
                 "a new task starts before its slot's turn", task);

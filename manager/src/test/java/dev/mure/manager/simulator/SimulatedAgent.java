@@ -2,7 +2,7 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.node.AgentCompatibility;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
@@ -328,12 +328,12 @@ final class SimulatedAgent {
                 return;
             }
             container = new SimulatedContainer(task, specOf(state, task));
-            container.desired = HeldStops.effectiveDesiredState(state, task);
+            container.desired = DeferredStops.effectiveDesiredState(state, task);
             containers.put(task.getId(), container);
         }
         container.acknowledged = task.getStatus().getState();
         container.acknowledgedHealth = task.getStatus().getContainer().getProvisionalHealth();
-        DesiredState desired = HeldStops.effectiveDesiredState(state, task);
+        DesiredState desired = DeferredStops.effectiveDesiredState(state, task);
         if (desired.getVersion() >= container.desired.getVersion()) {
             container.desired = desired;
         }

@@ -12,7 +12,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.judging.Judges;
 import dev.mure.manager.planning.judging.Ruling;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
 import dev.mure.manager.replication.leader.ContainedPlanning;
 import dev.mure.manager.replication.leader.Decision;
@@ -153,7 +153,7 @@ final class SimulatedLeader {
 
     /** Polls while stops are held until the nodes acknowledge the routes. */
     void releaseStops() {
-        if (!pollingStops && !deposed && HeldStops.needsRelease(simulation.log().state())) {
+        if (!pollingStops && !deposed && DeferredStops.needsRelease(simulation.log().state())) {
             pollingStops = true;
             convergence.check(simulation.log().state(), routeAcks::ackedIndex, simulation.log().clock())
                     .ifPresent(settled -> decide(

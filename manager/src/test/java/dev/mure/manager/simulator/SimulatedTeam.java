@@ -2,7 +2,7 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;

@@ -1,7 +1,7 @@
 package dev.mure.manager.simulator;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.IngressPort;
@@ -65,7 +65,7 @@ final class SimulatedTraffic {
         }
     }
 
-    /** Checks held stops and sends changed routes to every agent, each with its own delay. */
+    /** Checks deferred stops and sends changed routes to every agent, each with its own delay. */
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!enabled) {
             return;
@@ -73,7 +73,8 @@ final class SimulatedTraffic {
         RoutingInvariant.checkStopsAreHeld(before, after, transaction, targets);
         for (Task task : before.leavingTasks()) {
             after.task(task.getId()).ifPresent(current -> RoutingInvariant.checkStopIsFinal(task,
-                    HeldStops.effectiveDesiredState(before, task), HeldStops.effectiveDesiredState(after, current)));
+                    DeferredStops.effectiveDesiredState(before, task),
+                    DeferredStops.effectiveDesiredState(after, current)));
         }
         Set<Route> previous = routes;
         routes = after.services().stream().flatMap(service -> ServiceRoutes.of(after, service.getId()).stream())
@@ -81,7 +82,7 @@ final class SimulatedTraffic {
         targets = routes.stream().flatMap(route -> route.getTargetsList().stream()).map(RouteTarget::getTaskId)
                 .collect(Collectors.toSet());
         boolean stopHeld =
-                HeldStops.awaitingRoutes(after).stream()
+                DeferredStops.awaitingRoutes(after).stream()
                         .anyMatch(task -> task.getLeaving().getVersion() == after.index());
         if (stopHeld || !previous.equals(routes)) {
             simulation.agents().forEach(agent -> sendRoutes(agent, after));
@@ -121,7 +122,7 @@ final class SimulatedTraffic {
     private void reportAck(SimulatedLeader leader, SimulatedAgent agent) {
         NodeRoutes nodeRoutes = byNode.get(agent.nodeId());
         if (nodeRoutes != null && agent.isConnected() && agent.session().equals(nodeRoutes.session)
-                && !HeldStops.awaitingRoutes(simulation.log().state()).isEmpty()) {
+                && !DeferredStops.awaitingRoutes(simulation.log().state()).isEmpty()) {
             leader.routeAcks().record(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
                     .setNodeId(agent.nodeId())
                     .setSessionId(nodeRoutes.session)

@@ -1,7 +1,7 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.planning.storage.NodeRemoval;
-import dev.mure.manager.planning.storage.SlotRelease;
+import dev.mure.manager.planning.storage.location.NodeRemoval;
+import dev.mure.manager.planning.storage.location.SlotRelease;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SimulatorArchitectureTest {
     private static final String SIMULATOR = "dev.mure.manager.simulator";
     /** Explanations are what a user sees, and a survey is what nodes report. */
-    private static final String PLANNING = "dev.mure.manager.planning.(?!explain.|storage.VolumeSurvey).*";
+    private static final String PLANNING = "dev.mure.manager.planning.(?!explain.|storage.location.VolumeSurvey).*";
     private static final String OPERATIONS = "dev.mure.manager.operations.*";
     private static final String ORACLES = ".*(Invariant|Oracle|Quiescence|Observed).*";
     private static final JavaClasses CLASSES = new ClassFileImporter().importPackages(SIMULATOR);

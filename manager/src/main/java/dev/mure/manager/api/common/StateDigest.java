@@ -57,6 +57,10 @@ public final class StateDigest {
         if (record.hasTask()) {
             return record.toBuilder().setTask(normalize(record.getTask())).build();
         }
+        if (record.hasNode()) {
+            // Older releases store only the message that says the same.
+            return record.toBuilder().setNode(record.getNode().toBuilder().clearHeld().clearDownSince()).build();
+        }
         // Older releases drop these, also while the leader still writes them because it has not noticed a downgrade.
         return record.toBuilder().clearEvents().clearEventHorizon().clearNoOps().build();
     }

@@ -2,11 +2,13 @@ package dev.mure.manager.api.common;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AnswerForgotten;
+import dev.mure.v1.Denial;
 import dev.mure.v1.ManagerLocked;
 import dev.mure.v1.NothingChanged;
 import dev.mure.v1.OutcomeUnknown;
@@ -18,6 +20,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
 /** The single place that maps outcomes to gRPC statuses, each with a one-line description. */
@@ -28,7 +31,7 @@ public final class Statuses {
             Metadata.Key.of("mure-not-leading", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
-     * The trailer that names the type of each (empty) detail message of an error. The HTTP server forwards them as error
+     * The trailer that names the type of each detail message of an error. The HTTP server forwards them as error
      * details.
      */
     private static final Metadata.Key<String> DETAIL_TYPE =
@@ -42,6 +45,9 @@ public final class Statuses {
 
     public static StatusRuntimeException of(RejectedException rejection) {
         Status status = codeOf(rejection.kind()).toStatus().withDescription(rejection.getMessage());
+        if (rejection.denial().isPresent()) {
+            return status.asRuntimeException(denied(status, rejection.denial().get()));
+        }
         return status.asRuntimeException(rejection.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
                 ? details(status, AnswerForgotten.getDefaultInstance())
                 : nothingChanged(status));
@@ -73,6 +79,18 @@ public final class Statuses {
     /** Returns the trailers that guarantee that the call that ends with this status had no effect. */
     public static Metadata nothingChanged(Status status) {
         return details(status, NothingChanged.getDefaultInstance());
+    }
+
+    public static Metadata denied(Status status, Denial denial) {
+        return details(status, denial, NothingChanged.getDefaultInstance());
+    }
+
+    /** Returns the serialized detail of the given type; empty if the error has none. */
+    public static ByteString detailValue(Metadata trailers, String type) {
+        return Optional.ofNullable(trailers.get(STATUS_DETAILS)).stream()
+                .flatMap(status -> status.getDetailsList().stream())
+                .filter(detail -> detail.getTypeUrl().endsWith('/' + type)).map(Any::getValue).findFirst()
+                .orElse(ByteString.EMPTY);
     }
 
     /** Returns trailers with error details, both in the standard gRPC encoding and by type name. */

@@ -8,7 +8,7 @@ import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.node.HeldNodes;
-import dev.mure.manager.planning.storage.PathCopies;
+import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;

@@ -2,7 +2,7 @@ package dev.mure.manager.api.control;
 
 import dev.mure.manager.api.enrolment.RootViews;
 import dev.mure.manager.api.forwarding.Quorum;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.replication.leader.LeaderFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Node;

@@ -5,7 +5,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.v1.AgentQuery;

@@ -7,8 +7,8 @@ import dev.mure.manager.api.dispatcher.PendingChanges.Scope;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.images.NeededImages;
 import dev.mure.manager.planning.node.ReconnectStorm;
-import dev.mure.manager.planning.storage.PredecessorNodes;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.storage.location.PredecessorNodes;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentMessage;
@@ -452,11 +452,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /**
-     * Reports the routes that the agent has acknowledged to the leader, if a held stop or a challenge is waiting for
+     * Reports the routes that the agent has acknowledged to the leader, if a deferred stop or a challenge is waiting for
      * them. Thread-safe.
      */
     void reportRoutes(ClusterState state) {
-        if (ackedRoutesIndex > 0 && (routes.hasChallenges() || !HeldStops.awaitingRoutes(state).isEmpty())) {
+        if (ackedRoutesIndex > 0 && (routes.hasChallenges() || !DeferredStops.awaitingRoutes(state).isEmpty())) {
             reports.reportRouteAck(this, ackedRoutesIndex, sessions.size());
         }
     }

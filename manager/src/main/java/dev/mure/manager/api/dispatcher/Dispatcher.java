@@ -8,7 +8,7 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.AppliedState.Change;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.StateDelta;
@@ -49,7 +49,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     private static final Duration ROUTES_PAUSE_PER_SESSION = Duration.ofMillis(1);
     /** Large changes prolong the pause, so that they leave CPU time and bandwidth to reports and assignments. */
     private static final long ROUTE_BYTES_PER_MILLI = 10_000;
-    /** Well below the time after which a held stop is released without acknowledgements. */
+    /** Well below the time after which a deferred stop is released without acknowledgements. */
     private static final long MAX_EXTRA_PAUSE_MILLIS = 1_000;
 
     private final AppliedState applied;
@@ -216,7 +216,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
             return false;
         }
         long extraMillis = Math.min(MAX_EXTRA_PAUSE_MILLIS, sessions.routes().takeSentBytes() / ROUTE_BYTES_PER_MILLI);
-        boolean stopsAreWaiting = !HeldStops.awaitingRoutes(applied.current()).isEmpty();
+        boolean stopsAreWaiting = !DeferredStops.awaitingRoutes(applied.current()).isEmpty();
         return !stopped.await(stopsAreWaiting ? 0 : extraMillis, TimeUnit.MILLISECONDS);
     }
 

@@ -6,11 +6,11 @@ import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.service.ServiceLogins;
-import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.VolumeDeletions;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.DomainReadiness;
-import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.TaskDrains;
 import dev.mure.manager.planning.traffic.TaskTargets;
 import dev.mure.manager.state.history.History;
@@ -198,8 +198,8 @@ final class NodeAssignments {
                 .setServiceId(task.getServiceId())
                 .setRevision(task.getRevision())
                 .setSlot(task.getSlot())
-                .setDesired(HeldStops.effectiveDesiredState(state, task))
-                .setShutdownDelayed(HeldStops.isDelayed(state, task))
+                .setDesired(DeferredStops.effectiveDesiredState(state, task))
+                .setShutdownDelayed(DeferredStops.isDelayed(state, task))
                 .setDiscardLog(!KeptLogs.areKept(state, task.getServiceId()))
                 .setTimedOut(!TaskStates.isTerminal(task) && RunTimers.stopReason(state, task).isPresent())
                 .addAllAddresses(task.getAddressesList())

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import dev.mure.manager.api.common.AppliedState.Change;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.planning.traffic.RouteUrgency;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
@@ -79,7 +79,7 @@ final class RouteBacklog {
     private boolean hasNews(String serviceId) {
         ClusterState state = change.state();
         return !ServiceRoutes.of(state, serviceId).equals(Optional.ofNullable(routes.services().get(serviceId)))
-                || HeldStops.awaitingRoutes(state).stream().anyMatch(
+                || DeferredStops.awaitingRoutes(state).stream().anyMatch(
                         task -> task.getServiceId().equals(serviceId) && task.getLeaving().getVersion() > sent.index());
     }
 

@@ -5,7 +5,7 @@ import com.google.protobuf.UnknownFieldSet.Field;
 import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -69,9 +69,10 @@ final class RouteCache {
     boolean apply(ClusterState state, StateDelta delta) {
         Version previous = current.version;
         RouteSnapshot routes = previous.routes.after(state, delta);
-        // A held stop waits for acknowledgements, even if no session has ever sent the route to its task.
+        // A deferred stop waits for acknowledgements, even if no session has ever sent the route to its task.
         boolean ackAwaited = delta.restored() || delta.tasks().stream().flatMap(id -> state.task(id).stream())
-                .anyMatch(task -> HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > previous.index);
+                .anyMatch(task -> DeferredStops.isDeferred(state, task)
+                        && task.getLeaving().getVersion() > previous.index);
         boolean isNew = state.index() != previous.index && (ackAwaited || !routes.equals(previous.routes));
         if (isNew) {
             hasChallenges = routes.hasChallenges();

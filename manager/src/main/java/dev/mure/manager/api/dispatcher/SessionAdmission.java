@@ -4,7 +4,7 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.planning.node.RefusedAgents;
-import dev.mure.manager.planning.storage.PredecessorNodes;
+import dev.mure.manager.planning.storage.location.PredecessorNodes;
 import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;

@@ -1,6 +1,6 @@
 package dev.mure.manager.api.enrolment;
 
-import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.storage.location.NodeRemoval;
 import dev.mure.manager.planning.task.Handovers;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.replication.leader.Decision;

@@ -10,6 +10,7 @@ import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.limits.RateLimiter;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.PeerIdentity;
+import dev.mure.v1.Denial;
 import dev.mure.v1.EnrolmentGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -168,9 +169,14 @@ public final class AccessControl implements ServerInterceptor {
             Context context = Context.current().withValues(Caller.CONTEXT_KEY, caller, Caller.FORWARDED_KEY, forwarded);
             return Contexts.interceptCall(context, call, headers, next);
         }
-        return reject(call, caller.kind() == Caller.Kind.NOBODY
-                ? Status.UNAUTHENTICATED.withDescription(method + " requires a certificate issued by this cluster")
-                : Status.PERMISSION_DENIED.withDescription(method + " is not allowed for " + caller.describe()));
+        if (caller.kind() == Caller.Kind.NOBODY) {
+            return reject(call,
+                    Status.UNAUTHENTICATED.withDescription(method + " requires a certificate issued by this cluster"));
+        }
+        Denial denial = Denial.newBuilder().setReason(" is not allowed for " + caller.describe()).build();
+        Status status = Status.PERMISSION_DENIED.withDescription(method + denial.getReason());
+        call.close(status, Statuses.denied(status, denial));
+        return new ServerCall.Listener<>() {};
     }
 
     /**

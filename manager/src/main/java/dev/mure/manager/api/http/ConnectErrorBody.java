@@ -6,7 +6,7 @@ import dev.mure.manager.api.common.Statuses;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.util.Base64;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param httpStatus the HTTP status code; unused for streams, which have already responded with 200
  * @param code the protocol's name for the gRPC status code
- * @param details the type names of the (empty) error detail messages
+ * @param trailers the source of the error details
  */
-record ConnectErrorBody(int httpStatus, String code, String message, List<String> details) {
+record ConnectErrorBody(int httpStatus, String code, String message, Metadata trailers) {
 
     static ConnectErrorBody of(Status status) {
         return of(status, new Metadata());
@@ -27,7 +27,7 @@ record ConnectErrorBody(int httpStatus, String code, String message, List<String
     static ConnectErrorBody of(Status status, @Nullable Metadata trailers) {
         return new ConnectErrorBody(httpStatus(status.getCode()), codeName(status.getCode()),
                 Objects.requireNonNullElse(status.getDescription(), ""),
-                trailers == null ? List.of() : Statuses.detailTypes(trailers));
+                trailers == null ? new Metadata() : trailers);
     }
 
     /** Returns {@code {"code":…,"message":…}}. */
@@ -49,10 +49,11 @@ record ConnectErrorBody(int httpStatus, String code, String message, List<String
             error.addProperty("message", message);
         }
         JsonArray entries = new JsonArray();
-        for (String type : details) {
+        for (String type : Statuses.detailTypes(trailers)) {
             JsonObject entry = new JsonObject();
             entry.addProperty("type", type);
-            entry.addProperty("value", "");
+            entry.addProperty("value", Base64.getEncoder().withoutPadding()
+                    .encodeToString(Statuses.detailValue(trailers, type).toByteArray()));
             entries.add(entry);
         }
         if (!entries.isEmpty()) {

@@ -4,7 +4,7 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.common.StreamThread;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;

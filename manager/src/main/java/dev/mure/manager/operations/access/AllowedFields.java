@@ -73,7 +73,9 @@ public final class AllowedFields {
     public static void requireOnly(String subject, Message message, String... fields) throws RejectedException {
         for (FieldDescriptor field : message.getAllFields().keySet()) {
             if (!List.of(fields).contains(field.getName())) {
-                throw DeployPolicy.needsAdmin(subject + field.getName());
+                throw subject.isEmpty()
+                        ? DeployPolicy.needsAdmin("", List.of(field.getName()))
+                        : DeployPolicy.needsAdmin(subject + field.getName());
             }
         }
         if (!message.getUnknownFields().asMap().isEmpty()) {

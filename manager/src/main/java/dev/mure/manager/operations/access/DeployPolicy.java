@@ -22,6 +22,7 @@ import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.Denial;
 import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
@@ -46,6 +47,7 @@ import java.util.Set;
  */
 public record DeployPolicy(ClusterState state, DeployScope scope) {
 
+    private static final String NEEDS_ADMIN = "a deploy certificate cannot change this: an admin must deploy this once";
     /** Compose files repeat the image in this label. */
     private static final String IMAGE_LABEL = "com.docker.stack.image";
 
@@ -67,9 +69,20 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         return new RejectedException(RejectedException.Kind.DENIED, message);
     }
 
-    /** Returns the rejection for a field that is not on the allow-list. */
-    public static RejectedException needsAdmin(String field) {
-        return denied(field + ": a deploy certificate cannot change this: an admin must deploy this once");
+    /** @param subject the object whose fields are denied, with its separator; empty for the request */
+    public static RejectedException denied(String subject, List<String> fields, String reason) {
+        return new RejectedException(
+                Denial.newBuilder().setSubject(subject).addAllFields(fields).setReason(": " + reason).build());
+    }
+
+    /** Returns the rejection for fields that are not on the allow-list. */
+    public static RejectedException needsAdmin(String subject, List<String> fields) {
+        return denied(subject, fields, NEEDS_ADMIN);
+    }
+
+    /** Returns the rejection for a change that is no single field. */
+    public static RejectedException needsAdmin(String change) {
+        return denied(change + ": " + NEEDS_ADMIN);
     }
 
     static void requireOwnStack(String own, String requested) throws RejectedException {
@@ -119,7 +132,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
             try {
                 if (target.getReturnsTo() > 0 && !Set.copyOf(step.getDependsOnList())
                         .equals(Set.copyOf(dependencies.getOrDefault(step.getServiceName(), List.of())))) {
-                    throw needsAdmin("depends_on");
+                    throw needsAdmin("", List.of("depends_on"));
                 }
                 if (step.getTouched()) {
                     requireGoodTarget(step, started);
@@ -218,13 +231,13 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     private static void checkFields(ServiceSpec before, ServiceSpec after) throws RejectedException {
         List<String> denied = AllowedFields.deniedChanges(before, after);
         if (!denied.isEmpty()) {
-            throw needsAdmin(String.join(", ", denied));
+            throw needsAdmin("", denied);
         }
     }
 
     private void checkValues(ServiceSpec before, ServiceSpec after) throws RejectedException {
         if (!images().mayRun(before.getTask(), after.getTask())) {
-            throw denied("task.container.image: must be built for stack " + scope.getStack()
+            throw denied("", List.of("task.container.image"), "must be built for stack " + scope.getStack()
                     + " alone, or be another tag of "
                     + ImageName.parse(before.getTask().getContainer().getImage()).name()
                     + " that was not pushed for others: an admin must deploy this once");
@@ -245,7 +258,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
                 .setTask(revision.getTask().toBuilder().setForceUpdate(current.getTask().getForceUpdate())).build()))
                 .orElse(List.of());
         if (!denied.isEmpty()) {
-            throw denied(String.join(", ", denied) + ": an admin's change has not been rolled out completely, or has"
+            throw denied("", denied, "an admin's change has not been rolled out completely, or has"
                     + " failed: retry when it works, or an admin must deploy this once");
         }
     }
@@ -288,15 +301,15 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     /** The rejections are replaced, because they name the owner of a port, or tell which secrets exist. */
     private ServiceSpec resolve(Service service, ServiceSpec requested) throws RejectedException {
         ServiceSpec spec = HostAccessPolicy.restrict(state, requested);
-        String field = "task.container.secrets or task.container.configs";
+        List<String> fields = List.of("task.container.secrets", "task.container.configs");
         try {
             spec = PinnedFiles.pin(state, spec);
-            field = "task.networks";
+            fields = List.of("task.networks");
             spec = PinnedNetworks.pin(state, service.getId(), spec);
-            field = "endpoint.ports or task.ports";
+            fields = List.of("endpoint.ports", "task.ports");
             return IngressPorts.assign(state, service.getId(), spec);
         } catch (RejectedException rejection) {
-            throw needsAdmin(field);
+            throw needsAdmin("", fields);
         }
     }
 

@@ -8,6 +8,7 @@ import dev.mure.v1.Mount;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -24,7 +25,7 @@ record TaskCounts(ClusterState state, int limit, ServiceSpec before, ServiceSpec
         checkLimit("replicated_job.max_concurrent", concurrency(before), concurrency(after));
         if (peak(after) > Math.max(limit, peak(before))) {
             long extra = peak(after) - replicas(after);
-            throw DeployPolicy.denied("replicated.replicas: " + replicas(after) + ", plus " + extra
+            throw DeployPolicy.denied("", List.of("replicated.replicas"), replicas(after) + ", plus " + extra
                     + (extra == 1 ? " extra task" : " extra tasks")
                     + " during an update or rollback, exceeds this certificate's limit of " + limit
                     + ": lower the replicas or the parallelism, or an admin must deploy this once");
@@ -40,7 +41,7 @@ record TaskCounts(ClusterState state, int limit, ServiceSpec before, ServiceSpec
 
     private void checkLimit(String field, long current, long requested) throws RejectedException {
         if (requested > Math.max(limit, current)) {
-            throw DeployPolicy.denied(field + ": " + requested + " exceeds this certificate's limit of " + limit
+            throw DeployPolicy.denied("", List.of(field), requested + " exceeds this certificate's limit of " + limit
                     + ": an admin must deploy this once");
         }
     }
@@ -63,8 +64,9 @@ record TaskCounts(ClusterState state, int limit, ServiceSpec before, ServiceSpec
 
     private static RejectedException overlap(String field, Mount mount) {
         return DeployPolicy
-                .denied(field + ": more tasks would write to " + SpecValidation.quoteIfNeeded(mount.getSource())
-                        + " at once: an admin must deploy this once");
+                .denied("", List.of(field),
+                        "more tasks would write to " + SpecValidation.quoteIfNeeded(mount.getSource())
+                                + " at once: an admin must deploy this once");
     }
 
     private boolean isWrittenByAnotherService(Mount mount) {

@@ -2,9 +2,9 @@ package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.storage.BackupPreconditions;
-import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.manager.planning.storage.BackupSecrets;
+import dev.mure.manager.planning.storage.backups.BackupPreconditions;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupSecrets;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.object;
 
-import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.NamedObject;

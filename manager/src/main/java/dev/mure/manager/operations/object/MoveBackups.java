@@ -2,9 +2,9 @@ package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
-import dev.mure.manager.planning.storage.BackupMoves;
-import dev.mure.manager.planning.storage.BackupNodes;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupMoves;
+import dev.mure.manager.planning.storage.backups.BackupNodes;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

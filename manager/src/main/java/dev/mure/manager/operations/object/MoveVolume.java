@@ -2,9 +2,9 @@ package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
-import dev.mure.manager.planning.storage.MoveUsers;
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.MoveUsers;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
-import dev.mure.manager.planning.storage.SlotRelease;
+import dev.mure.manager.planning.storage.location.SlotRelease;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.ObjectLookup;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

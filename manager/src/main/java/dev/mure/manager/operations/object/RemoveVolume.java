@@ -1,10 +1,10 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
-import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.manager.planning.storage.LocalVolumes;
-import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
+import dev.mure.manager.planning.storage.location.VolumeDeletions;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.replication.leader.Decision;

@@ -5,7 +5,7 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackupLocation;

@@ -13,7 +13,7 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.rollout.RevisionMarks;
 import dev.mure.manager.planning.service.Rotations;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,11 +1,11 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.ObjectLookup;
-import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.SoleCopies;
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.MoveUsers;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;

@@ -6,6 +6,7 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.RolloutControl.Outcome;
+import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -16,6 +17,7 @@ import dev.mure.spec.UpdateConfigValidation;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
@@ -41,7 +43,14 @@ public record ControlRollout(ControlRolloutRequest request) implements Decision<
                         .orElse(RolloutState.ROLLOUT_STATE_UNSPECIFIED))
                 .setRevision(after.service(service.getId()).orElse(service).getRevision())
                 .setIndex(NextState.index(pending, mutations))
+                .addAllWarnings(request.hasAbort() ? stackWarning(after, service, nowMillis) : List.of())
                 .build());
+    }
+
+    /** Returns a line if the service's rollback ends a deployment that is under way. */
+    static List<String> stackWarning(ClusterState after, Service service, long nowMillis) {
+        return StepEvaluator.stackFailedBy(after, service, nowMillis).map(NamedObject::getName)
+                .map(stack -> "this also rolls back the deployment of stack " + stack).stream().toList();
     }
 
     private Outcome outcome(ClusterState pending, Service service, long nowMillis) throws RejectedException {

@@ -4,11 +4,11 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.service.ImportPhases;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.storage.RemovalFence;
-import dev.mure.manager.planning.storage.RunData;
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.storage.location.MoveFence;
+import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.RunData;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -70,7 +70,7 @@ public record CreateRun(String id, String taskId, CreateRunRequest request) impl
         if (current.hasImageDetails()) {
             revision.setImageDetails(current.getImageDetails());
         }
-        Task task = NewTask.heldBack(() -> taskId, new SlotId(id, 1), 1, Optional.empty())
+        Task task = NewTask.gated(() -> taskId, new SlotId(id, 1), 1, Optional.empty())
                 .setOnlyNodeId(location.nodeId()).build();
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutRevision(revision).build(),
                 Mutation.newBuilder().setPutService(job).build(), Mutation.newBuilder().setCreateTask(task).build());

@@ -3,7 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
-import dev.mure.manager.planning.storage.ImportedData;
+import dev.mure.manager.planning.storage.location.ImportedData;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

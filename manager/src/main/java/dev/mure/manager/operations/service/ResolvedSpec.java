@@ -1,6 +1,6 @@
 package dev.mure.manager.operations.service;
 
-import dev.mure.manager.planning.storage.VolumeOptionConflicts;
+import dev.mure.manager.planning.storage.location.VolumeOptionConflicts;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;

@@ -130,7 +130,7 @@ final class RevisionRequirements {
         return state.tasksOnNode(node.getId())
                 .stream()
                 .filter(task -> !task.getServiceId().equals(service.getId())
-                        && EffectiveTaskState.holdsSlot(state, task))
+                        && EffectiveTaskState.fillsSlot(state, task))
                 .flatMap(task -> requested.stream()
                         .filter(port -> publishes(task, port))
                         .map(port -> port.getPublishedPort() + "/"

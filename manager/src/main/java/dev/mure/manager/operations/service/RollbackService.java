@@ -67,12 +67,50 @@ public record RollbackService(RollbackServiceRequest request,
                 .setImage(target.getTask().getContainer().getImage())
                 .setRelease(Releases.of(pending, target))
                 .setUndoesRollback(undoes)
+                .addAllWarnings(restartWarning(pending, service, target).stream().toList())
+                .addAllWarnings(
+                        stackReason.isPresent() ? List.of() : ControlRollout.stackWarning(after, service, nowMillis))
                 .addAllWarnings(warnings(pending, service, target))
                 .addAllWarnings(InPlaceUpdates.predict(after, after.service(service.getId()).orElseThrow(), nowMillis)
                         .stream().toList())
                 .setIndex(NextState.index(pending, mutations))
                 .setSpecVersion(NextState.specVersion(pending, service, mutations))
                 .build());
+    }
+
+    private Optional<String> restartWarning(ClusterState pending, Service service, Revision target) {
+        if (!undoesOnlyRestart(pending, service, target)) {
+            return Optional.empty();
+        }
+        String image = target.getTask().getContainer().getImage();
+        long restarts = pending.currentRevision(service).orElseThrow().getTask().getForceUpdate();
+        String warning = "this only " + (target.getTask().getForceUpdate() < restarts ? "undoes" : "repeats")
+                + " a restart, so " + image + " keeps running";
+        Optional<Revision> release = previousRelease(pending, service, target);
+        if (release.isEmpty()) {
+            return Optional.of(warning);
+        }
+        long number = release.get().getNumber();
+        String previousImage = release.get().getTask().getContainer().getImage();
+        boolean keepsContent = new RollbackTargets(pending, service).restoresOldContent(release.get());
+        return Optional
+                .of(warning + "; to return to " + (previousImage.equals(image) ? "revision " + number : previousImage)
+                        + ": mure service rollback " + (keepsContent ? "--keep-content " : "") + "--to " + number + ' '
+                        + service.getName());
+    }
+
+    /** Returns the last good release, if the request's default target differs from the current one only by a restart. */
+    public Optional<Revision> previousRelease(ClusterState state, Service service, Revision target) {
+        if (!undoesOnlyRestart(state, service, target)) {
+            return Optional.empty();
+        }
+        return new RollbackTargets(state, service).lastGoodRelease(
+                release -> !CurrentSpec.equal(release, target) && !CurrentSpec.differByRestart(release, target));
+    }
+
+    private boolean undoesOnlyRestart(ClusterState state, Service service, Revision target) {
+        return request.getToRevision() == 0 && stackReason.isEmpty()
+                && CurrentSpec.differByRestart(state.currentRevision(service).orElseThrow(), target);
     }
 
     private static List<String> warnings(ClusterState pending, Service service, Revision target) {

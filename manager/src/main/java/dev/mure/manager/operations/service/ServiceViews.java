@@ -2,20 +2,21 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.manager.operations.SentFields;
-import dev.mure.manager.planning.explain.ClosedPorts;
-import dev.mure.manager.planning.explain.HealthCheckCauses;
-import dev.mure.manager.planning.explain.LostTimes;
-import dev.mure.manager.planning.explain.RefusedDomains;
-import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.SlotName;
-import dev.mure.manager.planning.explain.TaskCells;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.network.ClosedPorts;
+import dev.mure.manager.planning.explain.network.RefusedDomains;
+import dev.mure.manager.planning.explain.progress.LostTimes;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
+import dev.mure.manager.planning.explain.progress.TaskCells;
+import dev.mure.manager.planning.explain.services.HealthCheckCauses;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
@@ -224,7 +225,7 @@ public final class ServiceViews {
             progress.setRollout(new RolloutViews(state, nowMillis).of(service, rollout));
             LostTimes.of(state, rollout).ifPresent(lost -> progress.getRolloutBuilder().setLostTime(lost));
         });
-        crashedTask(progress.getTasksList()).ifPresent(task -> progress.setCrashedTask(task(task, cells.of(task))));
+        crashedTask(service, nowMillis).ifPresent(progress::setCrashedTask);
         if (service.hasReplicated() && desiredTasks(service) == 0) {
             state.tasksOfService(service.getId()).stream().flatMap(task -> TaskStop.of(state, task).stream())
                     .mapToLong(TaskStop::killAtMillis).max().ifPresent(progress::setAwaitedKillClockMillis);
@@ -232,15 +233,22 @@ public final class ServiceViews {
         return progress.build();
     }
 
-    /** Returns the first task with output that is the reason why an up-to-date slot does not run. */
-    private Optional<Task> crashedTask(List<TaskView> slots) {
-        return slots.stream().filter(view -> view.getUpToDate() && view.getCell() == Cell.CELL_FAILED)
-                .map(TaskView::getTask)
+    /** Returns the first task with output that is the reason why a slot does not run the current spec. */
+    public Optional<TaskView> crashedTask(Service service, long nowMillis) {
+        TaskCells cells = new TaskCells(state, nowMillis);
+        CurrentSpec current = new CurrentSpec(state, service);
+        Stream<Task> inSlots = representativeTasks(service).stream()
+                .filter(task -> current.isUpToDate(task) && cells.ofRepresentative(task) == Cell.CELL_FAILED)
                 .flatMap(task -> TaskStates.isTerminal(task)
                         ? Stream.of(task)
                         : state.task(task.getPredecessorId()).stream()
-                                .filter(failed -> failed.getRevision() == task.getRevision()))
-                .filter(task -> task.getStatus().getLastOutputCount() > 0).findFirst();
+                                .filter(failed -> failed.getRevision() == task.getRevision()));
+        // An old task that still serves represents its slot.
+        Stream<Task> tolerated = state.rollout(service.getId()).filter(RolloutStates::isInProgress).stream()
+                .flatMap(rollout -> rollout.getSlotsList().stream()).filter(slot -> !slot.getGood())
+                .flatMap(slot -> state.task(slot.getFailedTaskId()).stream());
+        return Stream.concat(inSlots, tolerated).filter(task -> task.getStatus().getLastOutputCount() > 0).findFirst()
+                .map(task -> task(task, cells.of(task)));
     }
 
     /** Returns the progress with the outcome of a goal. */

@@ -2,7 +2,7 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.planning.service.RolledBackContent;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;

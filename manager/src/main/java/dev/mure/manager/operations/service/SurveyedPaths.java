@@ -2,8 +2,8 @@ package dev.mure.manager.operations.service;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.operations.NextState;
-import dev.mure.manager.planning.storage.PathCopies;
-import dev.mure.manager.planning.storage.PathSurveys;
+import dev.mure.manager.planning.storage.location.PathCopies;
+import dev.mure.manager.planning.storage.location.PathSurveys;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.events.BindRecords;

@@ -255,7 +255,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
     private static Optional<Mutation> updateRolloutPolicy(ClusterState pending, Service service, ServiceSpec before,
             ServiceSpec after) {
         return pending.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                .filter(RolloutStates::isUnfinished)
                 .filter(rollout -> !policyFor(rollout, after).equals(policyFor(rollout, before)))
                 .map(rollout -> rollout.toBuilder().setPolicy(policyFor(rollout, after)).build())
                 .map(rollout -> Mutation.newBuilder().setPutRollout(rollout).build());

@@ -112,7 +112,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 || rollout.getReplacedBackupPoliciesCount() > 0
                 || rollout.getStepsList().stream().anyMatch(ReadySteps::isUnfinished);
         if (hasChanges) {
-            next.addAllHistory(HistoryRecorder.withNew(pending, current, rollout.build(),
+            next.addAllHistory(HistoryRecorder.withNew(pending, spec.getName(), current, rollout.build(),
                     request.getMessage()));
         } else {
             next.addAllHistory(current.getHistoryList());

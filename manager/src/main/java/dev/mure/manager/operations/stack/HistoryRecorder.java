@@ -2,6 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.TaskPolicies;
+import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StackHistory;
@@ -29,6 +30,8 @@ import java.util.Optional;
 final class HistoryRecorder {
 
     private static final int MAX_DEPLOYMENTS = 10;
+    private static final int MAX_IMAGES = 5;
+    private static final int MAX_ERROR_CHARS = 300;
     private static final int MAX_HISTORY_BYTES = 128 << 10;
     /** The history gives way to the steps of a large stack, with which it shares a log entry. */
     private static final int MAX_STACK_BYTES = 768 << 10;
@@ -36,9 +39,10 @@ final class HistoryRecorder {
     private HistoryRecorder() {}
 
     /** Returns the history of the stack, with a deployment that is starting. */
-    static List<StackDeployment> withNew(ClusterState state, Stack stack, StackRollout starting, String message) {
+    static List<StackDeployment> withNew(ClusterState state, String name, Stack stack, StackRollout starting,
+            String message) {
         Stack.Builder recorded = stack.toBuilder();
-        update(state, recorded); // An older leader may have ended the last deployment.
+        update(state, name, recorded); // An older leader may have ended the last deployment.
         List<StackDeployment> history = new ArrayList<>();
         for (StackDeployment deployment : recorded.getHistoryList()) {
             history.add(deployment.getOutcome() == Outcome.IN_PROGRESS
@@ -51,7 +55,7 @@ final class HistoryRecorder {
                     .addAllServices(services(state, stack.getRollout())).build());
         }
         long number = history.isEmpty() ? 1 : history.getLast().getNumber() + 1;
-        history.add(entry(state, number, starting).setMessage(message).build());
+        history.add(entry(state, number, starting).setMessage(message).addAllImages(images(state, starting)).build());
         return trimmed(state, history);
     }
 
@@ -107,16 +111,35 @@ final class HistoryRecorder {
         return entry;
     }
 
+    /** Returns the new images of a deployment or, if it has none, those of the services that it changes. */
+    private static List<String> images(ClusterState state, StackRollout starting) {
+        List<String> changed = new ArrayList<>();
+        List<String> unchanged = new ArrayList<>();
+        for (StackStep step : starting.getStepsList()) {
+            String image = step.getNext().getSpec().getTask().getContainer().getImage();
+            boolean isCurrent = state.serviceByName(step.getServiceName()).flatMap(state::currentRevision)
+                    .filter(revision -> revision.getTask().getContainer().getImage().equals(image)).isPresent();
+            if (step.hasNext()) {
+                (isCurrent ? unchanged : changed).add(image);
+            }
+        }
+        return (changed.isEmpty() ? unchanged : changed).stream().distinct().limit(MAX_IMAGES).toList();
+    }
+
     /** Records the progress of the stack's rollout. */
-    static void update(ClusterState state, Stack.Builder stack) {
+    static void update(ClusterState state, String name, Stack.Builder stack) {
         StackRollout rollout = stack.getRollout();
         for (StackDeployment.Builder entry : stack.getHistoryBuilderList()) {
             if (StackStates.isRollback(rollout)) {
                 recordRollback(entry, rollout);
+                if (entry.getRolloutIndex() == rollout.getIndex() && entry.getOutcome() == Outcome.FAILED
+                        && entry.getError().isEmpty()) {
+                    entry.setError(error(state, name, rollout));
+                }
             } else if (entry.getRolloutIndex() == rollout.getIndex() && entry.getOutcome() == Outcome.IN_PROGRESS) {
                 recordJobs(state, entry, rollout);
                 if (rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED) {
-                    entry.setOutcome(Outcome.COMPLETED).addAllServices(services(state, rollout));
+                    entry.setOutcome(Outcome.COMPLETED).clearImages().addAllServices(services(state, rollout));
                 }
             }
         }
@@ -138,6 +161,14 @@ final class HistoryRecorder {
             entry.setOutcome(own && !rollback.getFailedService().isEmpty() ? Outcome.FAILED : Outcome.ROLLED_BACK)
                     .addAllKeptServices(own ? StackStates.keptServices(rollback) : List.of());
         }
+    }
+
+    /** Deployers read the history too, and nothing could tell later which services were outside the stack. */
+    private static String error(ClusterState state, String stack, StackRollout rollback) {
+        String error = StackIsolation.visibleMessage(state, stack, rollback).replace('\n', ' ');
+        return error.codePointCount(0, error.length()) <= MAX_ERROR_CHARS
+                ? error
+                : error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_CHARS - 1)) + "…";
     }
 
     /** A pruned service that a rollback has created again has a new id, and counts its revisions from 1. */

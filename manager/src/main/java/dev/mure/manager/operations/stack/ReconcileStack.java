@@ -111,7 +111,7 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         if (next.getStack().getRollout().getReturnsTo() > 0) {
             next.getStackBuilder().clearPrevious(); // It is not the deployment that is now in effect.
         }
-        HistoryRecorder.update(transaction.state(), next.getStackBuilder());
+        HistoryRecorder.update(transaction.state(), stack.getName(), next.getStackBuilder());
         return next.build();
     }
 

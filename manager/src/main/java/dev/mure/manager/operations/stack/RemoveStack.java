@@ -5,7 +5,7 @@ import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.planning.service.KeptLogs;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

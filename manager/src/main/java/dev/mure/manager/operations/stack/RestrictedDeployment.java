@@ -11,7 +11,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -167,7 +167,7 @@ public final class RestrictedDeployment {
                 .filter(record -> BackupRecords.stack(record).equals(request.getStack().getName()))
                 .flatMap(BackupRecords::policy);
         if (!current.equals(Optional.of(BackupPolicies.complete(volume.getBackupPolicy())))) {
-            throw DeployPolicy.needsAdmin(subject + "backup_policy");
+            throw DeployPolicy.needsAdmin(subject, List.of("backup_policy"));
         }
     }
 
@@ -205,7 +205,7 @@ public final class RestrictedDeployment {
         Service service = policy.requireMember(requested.getSpec().getName());
         if (!Set.copyOf(requested.getDependsOnList())
                 .equals(Set.copyOf(dependencies.getOrDefault(service.getName(), List.of())))) {
-            throw DeployPolicy.needsAdmin("depends_on");
+            throw DeployPolicy.needsAdmin("", List.of("depends_on"));
         }
         ServiceSpec spec = withCurrentFiles(policy.state(), service, requested.getSpec());
         ServiceSpec labelled = spec.toBuilder().clearLabels()

@@ -94,7 +94,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
                 || oldSpec.getTask().getRestart().getCondition() != RestartPolicy.Condition.NONE
                 || !ManualChanges.overwritten(step.getDeployed(), oldSpec, desired).contains(ManualChanges.REPLICAS)
                 || dryRun.state().tasksOfService(service.getId()).stream()
-                        .noneMatch(task -> EffectiveTaskState.holdsSlot(dryRun.state(), task))) {
+                        .noneMatch(task -> EffectiveTaskState.fillsSlot(dryRun.state(), task))) {
             return false;
         }
         ServiceVersion.Builder unscaled = step.getNext().toBuilder();

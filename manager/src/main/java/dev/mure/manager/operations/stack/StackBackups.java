@@ -4,7 +4,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.object.SetBackupPolicy;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackupPolicy;

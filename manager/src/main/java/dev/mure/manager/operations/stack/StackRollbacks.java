@@ -10,7 +10,9 @@ import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.KeptUpgrades;
 import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TargetPorts;
@@ -18,6 +20,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployedService;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.PlannedStackRollback;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -69,6 +72,24 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         }
         return RollbackTargets.forStack(history(), deployment).map(earlier -> retarget(deployment, earlier))
                 .filter(rollback -> isAllowed(rollback, scope)).orElseGet(() -> stepByStep(deployment, scope));
+    }
+
+    /** Returns the automatic rollback of a deployment in which a service has failed. */
+    StackRollout afterFailure(StackRollout deployment) {
+        StackRollout target =
+                undoing(deployment, Optional.of(deployment.getDeployScope()).filter(_ -> deployment.hasDeployScope()));
+        StackRollout.Builder rollback = new KeptUpgrades(state, target).apply().toBuilder();
+        KeptProtections.addTo(rollback, state);
+        return rollback.build();
+    }
+
+    /** Describes the automatic rollback that follows if the service fails in the deployment under way. */
+    public PlannedStackRollback planAfterFailure(Service failed) {
+        StackRollout rollback =
+                afterFailure(object.getStack().getRollout().toBuilder().setFailedService(failed.getName()).build());
+        return PlannedStackRollback.newBuilder().setStack(object.getName())
+                .addAllTargets(StackRollbackPlan.describeTargets(state, rollback))
+                .addAllWarnings(StackStates.rollbackWarnings(rollback)).build();
     }
 
     private StackRollout stepByStep(StackRollout deployment, Optional<DeployScope> scope) {
@@ -194,7 +215,7 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
 
     private boolean runs(Service service, ServiceVersion version) {
         if (state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                .filter(RolloutStates::isUnfinished)
                 .isPresent()) {
             return false;
         }

@@ -3,7 +3,6 @@ package dev.mure.manager.operations.stack;
 import dev.mure.features.Feature;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobWaits;
-import dev.mure.manager.planning.stack.KeptUpgrades;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.planning.stack.StepEvaluator;
@@ -65,12 +64,12 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
      */
     void startRollback(String reason) {
         if (!StackStates.isRollback(rollout)) {
-            if (!rollout.getFailedService().isEmpty()) { // A request has chosen its targets already.
-                StackRollout target = new StackRollbacks(transaction.state(), stack).undoing(rollout.build(),
-                        Optional.of(rollout.getDeployScope()).filter(_ -> rollout.hasDeployScope()));
-                rollout.clear().mergeFrom(new KeptUpgrades(transaction.state(), target).apply());
+            if (rollout.getFailedService().isEmpty()) { // A request has chosen its targets already.
+                KeptProtections.addTo(rollout, transaction.state());
+            } else {
+                StackRollout target = new StackRollbacks(transaction.state(), stack).afterFailure(rollout.build());
+                rollout.clear().mergeFrom(target);
             }
-            KeptProtections.addTo(rollout, transaction.state());
             rollout.getStepsList().forEach(new ImageRollback(transaction)::restoreName);
             new StackBackups(transaction).rollBack(rollout);
         }

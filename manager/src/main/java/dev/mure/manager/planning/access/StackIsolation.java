@@ -50,6 +50,13 @@ public final class StackIsolation {
         return new StackIsolation(state, stack).build();
     }
 
+    /** Returns the message of a stack's rollout as its deployers see it. */
+    public static String visibleMessage(ClusterState state, String stack, StackRollout rollout) {
+        StackRollout.Builder visible = rollout.toBuilder();
+        new StackIsolation(state, stack).removeOtherSteps(visible);
+        return visible.getMessage();
+    }
+
     /** Returns the properties of a node by which a client chooses the platform of a build. */
     public static Node placementView(Node node) {
         Node.Builder view = Node.newBuilder().setId(node.getId()).setName(node.getName()).setState(node.getState())

@@ -1,9 +1,38 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.planning.explain.cluster.ContainedFailureCauses;
+import dev.mure.manager.planning.explain.cluster.DeployCertificateCauses;
+import dev.mure.manager.planning.explain.cluster.ManagerCauses;
+import dev.mure.manager.planning.explain.cluster.ReceiverCauses;
+import dev.mure.manager.planning.explain.data.BackupCauses;
+import dev.mure.manager.planning.explain.data.BindCauses;
+import dev.mure.manager.planning.explain.data.DataCauses;
+import dev.mure.manager.planning.explain.data.ImageCauses;
+import dev.mure.manager.planning.explain.data.MoveCauses;
+import dev.mure.manager.planning.explain.data.SoleCopyCauses;
+import dev.mure.manager.planning.explain.model.Cause;
+import dev.mure.manager.planning.explain.model.Finding;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.network.ClosedPorts;
+import dev.mure.manager.planning.explain.network.DomainCauses;
+import dev.mure.manager.planning.explain.network.NetworkCauses;
+import dev.mure.manager.planning.explain.network.SmallNetworks;
+import dev.mure.manager.planning.explain.releases.FailedDeployment;
+import dev.mure.manager.planning.explain.releases.FailingDomains;
+import dev.mure.manager.planning.explain.releases.OutdatedFiles;
+import dev.mure.manager.planning.explain.services.DeploymentCauses;
+import dev.mure.manager.planning.explain.services.HealthCheckCauses;
+import dev.mure.manager.planning.explain.services.PiledReplicas;
+import dev.mure.manager.planning.explain.services.RecurringFailureCauses;
+import dev.mure.manager.planning.explain.services.ServiceCauses;
+import dev.mure.manager.planning.explain.services.SlotCauses;
+import dev.mure.manager.planning.explain.services.SlowStops;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -137,7 +166,7 @@ public final class Explanations {
         List<Finding> findings = new ArrayList<>(find(node));
         if (findings.stream().allMatch(finding -> finding.cause().problem() == ProblemKind.DISK_FILLING)
                 && node.hasDescription()) {
-            NodeUnavailability.of(node).map(reason -> new UnavailableNodes(state, nowMillis).cause(node, reason))
+            NodeUnavailability.of(node).map(reason -> nodeCauses.unavailable(node, reason))
                     .ifPresent(cause -> findings.add(Finding.of(node, cause)));
         }
         for (Service service : state.services()) {

@@ -1,6 +1,21 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.explain.cluster.DiskCauses;
+import dev.mure.manager.planning.explain.cluster.ManagerCauses;
+import dev.mure.manager.planning.explain.cluster.UnavailableNodes;
+import dev.mure.manager.planning.explain.data.BackupCauses;
+import dev.mure.manager.planning.explain.data.BindCauses;
+import dev.mure.manager.planning.explain.data.MoveCauses;
+import dev.mure.manager.planning.explain.model.Advice;
+import dev.mure.manager.planning.explain.model.Cause;
+import dev.mure.manager.planning.explain.model.Finding;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.services.FailureAdvice;
+import dev.mure.manager.planning.explain.services.FailureClassifier;
+import dev.mure.manager.planning.explain.services.SlotCauses;
 import dev.mure.manager.planning.node.MeshNodes;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.RefusedAgents;
@@ -9,8 +24,8 @@ import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.BindLocator;
-import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.planning.storage.location.BindLocator;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
@@ -39,6 +54,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -83,7 +99,7 @@ final class NodeCauses {
             // An engine or a manager that does not respond is then a consequence.
             causes.add(DiskCauses.of(state, node));
         } else if (unavailability.isPresent()) {
-            causes.add(new UnavailableNodes(state, nowMillis).cause(node, unavailability.get()));
+            causes.add(unavailable(node, unavailability.get()));
         } else {
             ManagerCauses.of(state, node, managers).ifPresent(causes::add);
         }
@@ -229,11 +245,16 @@ final class NodeCauses {
                 .setSince(failed.getStatus().getAt());
     }
 
+    Cause unavailable(Node node, NodeUnavailability reason) {
+        return new BackupCauses(state, nowMillis).offerBackupsOf(node,
+                new UnavailableNodes(state, nowMillis).cause(node, reason));
+    }
+
     /** A drained node still has tasks. */
     private Cause draining(Node node, List<RemainingTask> tasks) {
         List<Cause> blockers = new ArrayList<>();
         if (node.getState() == NodeState.NODE_STATE_READY && !node.getMessage().isEmpty()) {
-            blockers.add(new UnavailableNodes(state, nowMillis).cause(node,
+            blockers.add(unavailable(node,
                     new NodeUnavailability(NodeUnavailability.Kind.ENGINE, node.getMessage())));
         }
         tasks.forEach(task -> task.blockedBy().ifPresent(blockers::add));
@@ -241,15 +262,21 @@ final class NodeCauses {
         return new Cause(ProblemKind.NODE_DRAINING, onlyNotes ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS,
                 "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there",
                 () -> blockers.isEmpty() ? new Advice("wait for them", "") : blockers.getFirst().advice())
-                .addDetails(() -> tasks.stream().map(this::describe).toList())
+                .addDetails(() -> tasks.stream().map(task -> describe(task, Cause::summary)).toList())
+                .setDetailKeys(tasks.stream().map(task -> describe(task, NodeCauses::timelessSummary)).toList())
                 .setSince(blockers.stream().flatMap(blocker -> blocker.since().stream()).min(Timestamps.comparator()))
                 // An unschedulable successor is a consequence of the drain, not its cause, so only failing tasks count.
                 .setOrigins(() -> blockers.stream().filter(Cause::isRetriedFailure).map(this::failingTask));
     }
 
-    private String describe(RemainingTask remaining) {
+    private String describe(RemainingTask remaining, Function<Cause, String> summary) {
         return SlotName.of(state, remaining.task()) + ": " + remaining.reason()
-                + remaining.blockedBy().map(blocker -> ": " + blocker.summary()).orElse("");
+                + remaining.blockedBy().map(blocker -> ": " + summary.apply(blocker)).orElse("");
+    }
+
+    /** The summary of a slow start changes every second. */
+    private static String timelessSummary(Cause cause) {
+        return cause.problem() == ProblemKind.START_SLOW ? cause.problem().code() : cause.summary();
     }
 
     private Origin failingTask(Cause failure) {
@@ -284,7 +311,7 @@ final class NodeCauses {
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
         Optional<Task> successor =
-                slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();
+                slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.fillsSlot(state, other)).findFirst();
         Optional<Cause> blockedBy = successor.flatMap(_ -> slotCauses.of(slot));
         if (blockedBy.isPresent()) {
             return new RemainingTask(task, "its replacement task is not running", blockedBy);

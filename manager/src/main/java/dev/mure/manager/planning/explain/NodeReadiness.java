@@ -1,9 +1,14 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.explain.data.DataCauses;
+import dev.mure.manager.planning.explain.model.Cause;
+import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.services.SlotCauses;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.service.ImportPhases;
-import dev.mure.manager.planning.storage.DataLocator;
-import dev.mure.manager.planning.storage.VolumeSurvey;
+import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -115,7 +120,7 @@ public final class NodeReadiness {
 
     /** False for a job, and for a successor that waits while its slot serves, as in a paused update. */
     private boolean isMeantToRun(Slot slot, Task task) {
-        return TaskStates.isDesired(task) && !ImportPhases.isHeld(state, task)
+        return TaskStates.isDesired(task) && !ImportPhases.awaitsCutover(state, task)
                 && state.service(task.getServiceId()).filter(service -> !service.hasJob()).isPresent()
                 && (EffectiveTaskState.mayBeRunning(state, task) || !SlotCauses.isServing(state, slot));
     }

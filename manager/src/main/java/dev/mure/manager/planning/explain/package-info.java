@@ -1,6 +1,6 @@
 /**
  * Explains why objects are not in their desired state and what to do about it. Causes are derived from the cluster
- * state, and each is described where it is detected. All problem descriptions in {@code mure explain}, listings
+ * state, and each is described in the subpackage that detects it. All problem descriptions in {@code mure explain}, listings
  * and the API come from here. Pure.
  */
 @NullMarked

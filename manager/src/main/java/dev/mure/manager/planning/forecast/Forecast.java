@@ -176,6 +176,6 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
     }
 
     private static boolean isCompleted(Rollout rollout) {
-        return !RolloutStates.isInProgress(rollout) && !RolloutStates.isPaused(rollout);
+        return !RolloutStates.isUnfinished(rollout);
     }
 }

@@ -81,7 +81,7 @@ final class MoveLog {
     private void recordMoves(ClusterState state, CurrentSpec target, List<Slot> slots) {
         Optional<Rollout> rollout = state.rollout(serviceId)
                 .filter(current -> current.getToRevision() == desired.getRevision())
-                .filter(current -> RolloutStates.isInProgress(current) || RolloutStates.isPaused(current));
+                .filter(RolloutStates::isUnfinished);
         Map<Integer, SlotProgress> progress = new HashMap<>();
         rollout.ifPresent(current -> current.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot)));
         List<SlotProgress> newlyStarted = progress.values().stream()
@@ -166,7 +166,7 @@ final class MoveLog {
         CurrentSpec target = new CurrentSpec(finalState, desired);
         return finalState.tasksOfSlot(serviceId, slot)
                 .stream()
-                .filter(task -> target.isUpToDate(task) && EffectiveTaskState.holdsSlot(finalState, task))
+                .filter(task -> target.isUpToDate(task) && EffectiveTaskState.fillsSlot(finalState, task))
                 .reduce((older, newer) -> newer);
     }
 

@@ -155,7 +155,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
                 .otherTasks(task)
                 .stream()
-                .filter(other -> EffectiveTaskState.holdsSlot(state, other))
+                .filter(other -> EffectiveTaskState.fillsSlot(state, other))
                 .toList();
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.history;
 
-import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;

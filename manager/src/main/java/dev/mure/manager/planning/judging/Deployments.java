@@ -71,7 +71,7 @@ public final class Deployments {
 
     private static boolean isRestarting(ClusterState state, Service service, long sinceMillis) {
         for (Task task : state.tasksOfService(service.getId())) {
-            if (EffectiveTaskState.holdsSlot(state, task)
+            if (EffectiveTaskState.fillsSlot(state, task)
                     && (!TaskStates.isRunning(task) || task.getStatus().getRunningClockMillis() >= sinceMillis)) {
                 return true;
             }

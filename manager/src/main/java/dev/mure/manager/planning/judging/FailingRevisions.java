@@ -55,7 +55,7 @@ public final class FailingRevisions {
         return servesRequests(service) && state.tasksOfService(service.getId()).stream()
                 .anyMatch(task -> task.getRevision() == revision.getNumber()
                         && (current
-                                ? EffectiveTaskState.holdsSlot(state, task)
+                                ? EffectiveTaskState.fillsSlot(state, task)
                                 : EffectiveTaskState.mayBeRunning(state, task)));
     }
 

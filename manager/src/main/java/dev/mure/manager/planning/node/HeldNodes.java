@@ -12,13 +12,10 @@ import dev.mure.v1.SetNodeState;
  */
 public final class HeldNodes {
 
-    /** Stored in the state, so it must not change. */
-    private static final String MESSAGE = "held: its agent has changes that the cluster has lost";
-
     private HeldNodes() {}
 
     public static boolean isHeld(Node node) {
-        return node.getMessage().equals(MESSAGE) && !NodeSessions.isConnected(node);
+        return NodeMessages.saysHeld(node) && !NodeSessions.isConnected(node);
     }
 
     /** The test for work that needs the node's agent: a held node is READY, but its agent gets no assignments. */
@@ -27,20 +24,21 @@ public final class HeldNodes {
     }
 
     public static Mutation hold(String nodeId) {
-        return ready(nodeId, MESSAGE);
+        return ready(nodeId, true);
     }
 
     /** Leaves the node to the liveness planner. */
     public static Mutation release(String nodeId) {
-        return ready(nodeId, "");
+        return ready(nodeId, false);
     }
 
-    private static Mutation ready(String nodeId, String message) {
+    private static Mutation ready(String nodeId, boolean held) {
         return Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder()
                         .setNodeId(nodeId)
                         .setState(NodeState.NODE_STATE_READY)
-                        .setMessage(message))
+                        .setHeld(held)
+                        .setMessage(held ? NodeMessages.HELD : ""))
                 .build();
     }
 }

@@ -31,7 +31,7 @@ public record NodeUnavailability(Kind kind, String description) {
     public static Optional<NodeUnavailability> of(Node node) {
         if (node.getState() != NodeState.NODE_STATE_READY) {
             return Optional.of(new NodeUnavailability(Kind.DOWN,
-                    OutageMessage.since(node).map(since -> "down since " + since).orElse("down")));
+                    NodeMessages.downSince(node).map(since -> "down since " + since).orElse("down")));
         }
         if (HeldNodes.isHeld(node)) {
             return Optional.of(new NodeUnavailability(Kind.HELD, "held, because history was lost"));

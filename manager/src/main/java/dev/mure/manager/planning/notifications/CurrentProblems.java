@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.manager.planning.explain.FailedDeployment;
-import dev.mure.manager.planning.explain.ProblemKeys;
-import dev.mure.manager.planning.explain.ProblemKind;
+import dev.mure.manager.planning.explain.model.ProblemKeys;
+import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.explain.releases.FailedDeployment;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;

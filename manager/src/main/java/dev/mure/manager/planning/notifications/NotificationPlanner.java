@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.notifications;
 
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.explain.ProblemKeys;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.StateTime;

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.manager.planning.explain.ProblemKeys;
+import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.notifications;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.explain.FailedDeployment;
-import dev.mure.manager.planning.explain.ProblemKind;
+import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.explain.releases.FailedDeployment;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Event;

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
-import dev.mure.manager.planning.storage.LocalVolumes;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
@@ -16,7 +16,7 @@ final class DrainOrder {
     /** True if the slot stays for now. It needs a running task, because none starts on a drained node. */
     static boolean waitsForOthers(ClusterState state, Slot slot) {
         for (Task task : slot.desiredTasks()) {
-            if (isGlobal(state, task) && TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task)) {
+            if (isGlobal(state, task) && TaskStates.isRunning(task) && EffectiveTaskState.fillsSlot(state, task)) {
                 return state.tasksOnNode(task.getNodeId()).stream().anyMatch(other -> stopsFirst(state, other))
                         && !sharesVolumeWithReplica(state, task);
             }
@@ -29,7 +29,7 @@ final class DrainOrder {
                 .isPresent();
     }
 
-    /** A task that is held back does not count, because it may be waiting for the global task's data. */
+    /** A task that is gated does not count, because it may be waiting for the global task's data. */
     private static boolean stopsFirst(ClusterState state, Task task) {
         return TaskStates.occupiesNode(task) && task.getDesired().getState() != TaskState.TASK_STATE_READY
                 && !isGlobal(state, task);

@@ -9,12 +9,12 @@ import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.DataLocator;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.PersistentData;
@@ -76,7 +76,7 @@ final class EvictionPlanner implements Planner {
         }
         return changed.slotsIn(state)
                 .stream()
-                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task))
+                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task))
                         .count() > 1
                         || slot.desiredTasks().stream().anyMatch(task -> Eviction.isDue(state, task)))
                 .map(slot -> slot.id().serviceId())
@@ -101,7 +101,7 @@ final class EvictionPlanner implements Planner {
         private final long nowMillis;
         private final Plan.Builder plan;
         private final DataLocator dataLocator;
-        private final RemovalFence fence;
+        private final StartGate gate;
         private final MoveFence moves;
 
         Evictions(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
@@ -112,7 +112,7 @@ final class EvictionPlanner implements Planner {
             this.nowMillis = nowMillis;
             this.plan = plan;
             this.dataLocator = new DataLocator(state);
-            this.fence = new RemovalFence(state);
+            this.gate = new StartGate(state);
             this.moves = new MoveFence(state);
         }
 
@@ -173,9 +173,9 @@ final class EvictionPlanner implements Planner {
                     .isPresent();
         }
 
-        /** True if the old task is the only task that holds the slot. */
+        /** True if the old task is the only task that fills the slot. */
         private boolean hasSingleTask(Slot slot) {
-            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).count() == 1;
+            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).count() == 1;
         }
 
         /** Returns the oldest serving task. A newer one, if any, is its replacement. */
@@ -187,7 +187,7 @@ final class EvictionPlanner implements Planner {
         private Optional<Task> successor(Slot slot) {
             return servingTask(slot).flatMap(old -> slot.otherTasks(old)
                     .stream()
-                    .filter(task -> EffectiveTaskState.holdsSlot(state, task) && hasSameSpec(old, task))
+                    .filter(task -> EffectiveTaskState.fillsSlot(state, task) && hasSameSpec(old, task))
                     .findFirst());
         }
 
@@ -213,7 +213,7 @@ final class EvictionPlanner implements Planner {
             }
             boolean ready = !TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
             return (ready || waitsForNode(successor, old)) && slot.hasNoStoppingTasks(state)
-                    && fence.blockerOf(successor).isEmpty() && (budgetLeft > 0 || !TaskStates.isRunning(old));
+                    && !gate.isDataInUse(successor) && (budgetLeft > 0 || !TaskStates.isRunning(old));
         }
 
         /**
@@ -236,17 +236,16 @@ final class EvictionPlanner implements Planner {
         }
 
         private Task newSuccessor(Slot slot, Task old, Optional<Task> failed) {
-            Task.Builder successor = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
+            Task.Builder successor = mayStartFirst(old) && choosesStartFirst(old)
+                    ? NewTask.alongside(ids, old, revisionFor(old))
+                    : NewTask.gated(ids, slot.id(), revisionFor(old), Optional.of(old));
             failed.ifPresent(task -> successor.setRestart(Restart.newBuilder()
                     .setInARow(task.getRestart().getInARow() + 1).setAttempts(old.getRestart().getAttempts())));
-            if (mayStartFirst(old) && choosesStartFirst(old)) {
-                successor.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
-            }
             return successor.build();
         }
 
         private boolean mayStartFirst(Task old) {
-            return TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
+            return TaskStates.isRunning(old) && allowsStartFirst() && gate.isOpenAlongside(old);
         }
 
         /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */
@@ -283,7 +282,7 @@ final class EvictionPlanner implements Planner {
          */
         private void cancelUnneededSuccessor(Slot slot) {
             Optional<Task> old = servingTask(slot);
-            if (old.isPresent() && !Eviction.isDue(state, old.get()) && !moves.holdsBack(old.get())) {
+            if (old.isPresent() && !Eviction.isDue(state, old.get()) && !moves.blocks(old.get())) {
                 successor(slot)
                         .filter(task -> task.getPredecessorId().equals(old.get().getId())
                                 || task.getDesired().getState() == TaskState.TASK_STATE_READY)

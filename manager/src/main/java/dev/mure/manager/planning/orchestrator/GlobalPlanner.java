@@ -8,9 +8,9 @@ import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -120,20 +120,20 @@ public final class GlobalPlanner implements Planner {
         }
         Set<Integer> usedNumbers =
                 Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
-        boolean fenced = new RemovalFence(state).mayBlock(service);
+        StartGate gate = new StartGate(state);
         long scheduledRun = CurrentSpec.scheduledRun(service.getScheduleStatus());
         int number = 1;
         for (Node node : nodes) {
             Optional<Task> stopping = stoppingTask(state, service, node);
             if (stopping.isPresent()) {
-                plan.create(NewTask.heldBack(ids, new SlotId(service.getId(), stopping.get().getSlot()),
+                plan.create(NewTask.gated(ids, new SlotId(service.getId(), stopping.get().getSlot()),
                         service.getRevision(), stopping).setScheduledRun(scheduledRun).build());
                 continue;
             }
             while (!usedNumbers.add(number)) {
                 number++;
             }
-            plan.create(NewTask.firstInSlot(ids, new SlotId(service.getId(), number), service, fenced)
+            plan.create(NewTask.firstInSlot(ids, new SlotId(service.getId(), number), service, gate)
                     .setOnlyNodeId(node.getId())
                     .setScheduledRun(scheduledRun)
                     .build());

@@ -6,10 +6,10 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
-import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -79,7 +79,7 @@ final class JobPlanner implements Planner {
         List<Slot> waiting = slots.stream().filter(slot -> !hasStarted(slot, current)).toList();
         List<Task> newTasks = new ArrayList<>();
         waiting.stream().limit(Math.clamp(free, 0, batchSize)).forEach(slot -> newTasks.add(NewTask
-                .heldBack(ids, slot.id(), service.getRevision(), slot.lastDesired()).build()));
+                .gated(ids, slot.id(), service.getRevision(), slot.lastDesired()).build()));
         if (service.hasReplicated()) {
             newTasks.addAll(firstTasks(state, service, slots, Math.clamp(free - newTasks.size(), 0, batchSize)));
         }
@@ -115,7 +115,7 @@ final class JobPlanner implements Planner {
     private void reschedule(ClusterState state, Slot slot, CurrentSpec current, Plan.Builder plan) {
         List<Task> outdated = slot.desiredTasks().stream()
                 .filter(task -> task.getRevision() != current.revision() && current.isInCurrentRun(task)
-                        && EffectiveTaskState.holdsSlot(state, task) && !Eviction.isStartedJob(state, task))
+                        && EffectiveTaskState.fillsSlot(state, task) && !Eviction.isStartedJob(state, task))
                 .toList();
         if (outdated.isEmpty()) {
             return;
@@ -123,7 +123,7 @@ final class JobPlanner implements Planner {
         // A partially applied plan may already have created the replacement.
         if (slot.desiredTasks().stream()
                 .noneMatch(task -> task.getRevision() == current.revision()
-                        && EffectiveTaskState.holdsSlot(state, task))) {
+                        && EffectiveTaskState.fillsSlot(state, task))) {
             plan.create(NewTask.replacing(ids, outdated.getLast(), current.revision()).build());
         }
         outdated.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
@@ -154,15 +154,15 @@ final class JobPlanner implements Planner {
         List<Task> tasks = new ArrayList<>();
         Set<Integer> usedNumbers = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = Math.min(limit, service.getReplicated().getReplicas() - slots.size());
-        boolean fenced = missing > 0 && new RemovalFence(state).mayBlock(service);
+        StartGate gate = new StartGate(state);
         for (int number = 1; tasks.size() < missing; number++) {
             if (!usedNumbers.contains(number)) {
                 SlotId id = new SlotId(service.getId(), number);
                 Optional<Task> stopping = Slot.of(state, id).tasks().stream().filter(TaskStates::occupiesNode)
                         .reduce((older, newer) -> newer);
                 tasks.add((stopping.isPresent()
-                        ? NewTask.heldBack(ids, id, service.getRevision(), stopping)
-                        : NewTask.firstInSlot(ids, id, service, fenced)).build());
+                        ? NewTask.gated(ids, id, service.getRevision(), stopping)
+                        : NewTask.firstInSlot(ids, id, service, gate)).build());
             }
         }
         return tasks;

@@ -1,12 +1,12 @@
 package dev.mure.manager.planning.orchestrator;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeGrace;
-import dev.mure.manager.planning.node.OutageMessage;
 import dev.mure.manager.planning.node.ReconnectStorm;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;
@@ -15,9 +15,12 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Session;
+import dev.mure.v1.SetNodeState;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -54,7 +57,8 @@ final class LivenessPlanner implements Planner {
                     overdue.add(node);
                 }
             } else if (NodeSessions.isConnected(node) && node.getState() != NodeState.NODE_STATE_READY) {
-                plan.setNodeState(node.getId(), NodeState.NODE_STATE_READY, "");
+                plan.setNodeState(
+                        SetNodeState.newBuilder().setNodeId(node.getId()).setState(NodeState.NODE_STATE_READY));
             }
         }
         if (!overdue.isEmpty()) {
@@ -79,7 +83,7 @@ final class LivenessPlanner implements Planner {
             if (nowMillis < downAt) {
                 plan.wakeAt(TimerKey.session(node.getId()), downAt);
             } else {
-                plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, node.getSession()));
+                plan.setNodeState(down(state, node));
             }
         }
     }
@@ -110,12 +114,17 @@ final class LivenessPlanner implements Planner {
         return session.getLostClockMillis() - (session.getEndedByAgent() ? 0 : period);
     }
 
-    private static String message(ClusterState state, Session session) {
-        Instant since = Instant.ofEpochSecond(StateTime.wallTime(state, session.getLostClockMillis()).getSeconds());
+    /** Records the wall time of the outage once, because it would differ each time it was computed from the clocks. */
+    private static SetNodeState.Builder down(ClusterState state, Node node) {
+        long since = StateTime.wallTime(state, node.getSession().getLostClockMillis()).getSeconds();
         // The node is down before an extended grace period is over.
-        return NodeGrace.isExtended(state)
-                ? OutageMessage.format(since)
-                : OutageMessage.format(since, graceMillis(state, session));
+        String grace = NodeGrace.isExtended(state)
+                ? ""
+                : ", longer than the grace period of " + Duration.ofMillis(graceMillis(state, node.getSession()))
+                        .toString().substring(2).toLowerCase(Locale.ROOT);
+        return SetNodeState.newBuilder().setNodeId(node.getId()).setState(NodeState.NODE_STATE_DOWN)
+                .setDownSince(Timestamps.fromSeconds(since))
+                .setMessage("agent not heard from since " + Instant.ofEpochSecond(since) + grace);
     }
 
     private static long leaderSinceMillis(ClusterState state) {

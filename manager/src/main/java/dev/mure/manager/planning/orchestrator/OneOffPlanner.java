@@ -30,7 +30,7 @@ final class OneOffPlanner implements Planner {
 
     private static void reconcile(ClusterState state, Service job, long nowMillis, Plan.Builder plan) {
         List<Task> tasks = state.tasksOfService(job.getId());
-        if (tasks.size() == 1 && EffectiveTaskState.holdsSlot(state, tasks.getFirst())) {
+        if (tasks.size() == 1 && EffectiveTaskState.fillsSlot(state, tasks.getFirst())) {
             if (EffectiveTaskState.mayBeRunning(state, tasks.getFirst())) {
                 return;
             }

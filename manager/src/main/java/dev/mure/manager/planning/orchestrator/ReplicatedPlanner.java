@@ -5,9 +5,9 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.rollout.StageScaling;
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -68,29 +68,29 @@ final class ReplicatedPlanner implements Planner {
     private void scaleUp(ClusterState state, Service service, List<Slot> slots, int replicas, Plan.Builder plan) {
         Set<Integer> usedNumbers = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = replicas - slots.size();
-        boolean fenced = new RemovalFence(state).mayBlock(service);
+        StartGate gate = new StartGate(state);
         long revision = StageScaling.revisionOfNewSlots(state, service);
         for (int number = 1; missing > 0; number++) {
             if (!usedNumbers.contains(number)) {
-                plan.create(firstTask(state, service, new SlotId(service.getId(), number), revision, fenced));
+                plan.create(firstTask(state, service, new SlotId(service.getId(), number), revision, gate));
                 missing--;
             }
         }
     }
 
     /**
-     * A reused slot number may still have a task that is stopping or was lost with its node. The new task is then held
-     * back until that task has terminated.
+     * A reused slot number may still have a task that is stopping or was lost with its node. The new task is then gated
+     * until that task has terminated.
      */
-    private Task firstTask(ClusterState state, Service service, SlotId id, long revision, boolean fenced) {
+    private Task firstTask(ClusterState state, Service service, SlotId id, long revision, StartGate gate) {
         Optional<Task> stopping = Slot.of(state, id)
                 .tasks()
                 .stream()
                 .filter(TaskStates::occupiesNode)
                 .reduce((older, newer) -> newer);
         return stopping.isPresent()
-                ? NewTask.heldBack(ids, id, revision, stopping).build()
-                : NewTask.firstInSlot(ids, id, service, fenced).setRevision(revision).build();
+                ? NewTask.gated(ids, id, revision, stopping).build()
+                : NewTask.firstInSlot(ids, id, service, gate).setRevision(revision).build();
     }
 
     /**
@@ -129,7 +129,7 @@ final class ReplicatedPlanner implements Planner {
 
         private int indexOnNode(Slot slot, Map<String, Integer> replicasByNode) {
             List<Task> holding =
-                    slot.tasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).toList();
+                    slot.tasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).toList();
             return holding.size() == 1 && !EffectiveTaskState.isUnassigned(holding.getFirst())
                     ? replicasByNode.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
                     : Integer.MAX_VALUE;
@@ -137,7 +137,7 @@ final class ReplicatedPlanner implements Planner {
 
         private boolean isRunning(Slot slot) {
             return slot.tasks().stream()
-                    .anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+                    .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task));
         }
 
         private record Ranked(Slot slot, int indexOnNode) {}

@@ -55,14 +55,14 @@ final class RestartPlanner implements Planner {
             return;
         }
         RestartPolicyRule policy = new RestartPolicyRule(state, ids);
-        boolean slotHeld = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task));
-        if (!slotHeld) {
+        boolean slotFilled = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.fillsSlot(state, task));
+        if (!slotFilled) {
             Optional<Task> replacement = policy.replacementOf(toReplace, slot.id());
             replacement.ifPresent(plan::create);
-            slotHeld = replacement.isPresent();
+            slotFilled = replacement.isPresent();
         }
         for (Task task : toReplace) {
-            if (!mayResume(state, slot, task, slotHeld)) {
+            if (!mayResume(state, slot, task, slotFilled)) {
                 plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
@@ -82,10 +82,10 @@ final class RestartPlanner implements Planner {
      * returns, unless another task has been started by then. Without a replacement, the task stays desired only if it
      * has persistent data.
      */
-    private static boolean mayResume(ClusterState state, Slot slot, Task task, boolean slotHeld) {
+    private static boolean mayResume(ClusterState state, Slot slot, Task task, boolean slotFilled) {
         return EffectiveTaskState.isLost(state, task) && !EffectiveTaskState.isOnLeavingNode(state, task)
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && (slotHeld || (slot.desiredTasks().size() == 1 && PersistentData.isUsedBy(state, task)))
+                && (slotFilled || (slot.desiredTasks().size() == 1 && PersistentData.isUsedBy(state, task)))
                 && slot.otherTasks(task).stream().noneMatch(other -> EffectiveTaskState.mayBeRunning(state, other));
     }
 

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
@@ -67,7 +67,7 @@ final class RestartPolicyRule {
             return Optional.empty();
         }
         long revision = revisionFor(task);
-        Task.Builder replacement = NewTask.heldBack(ids, slot, revision, Optional.of(task));
+        Task.Builder replacement = NewTask.gated(ids, slot, revision, Optional.of(task));
         nextRestart(policy, task, revision).ifPresent(replacement::setRestart);
         return Optional.of(replacement.build());
     }

@@ -5,8 +5,8 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.service.ImportPhases;
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
@@ -22,11 +22,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The only gate through which a held-back task (desired state READY) may start. The gate opens when the task's restart
- * delay is over, no other task holds the slot, and every other task of the slot has terminated or is on a node that is
- * down. Unlike in SwarmKit, no timeout opens the gate, so the orchestrator never causes a slot to run twice. A task
- * also never starts on data that a removed service still uses ({@link RemovalFence}), or that is changing places
- * ({@link MoveFence}).
+ * Starts a gated task (desired state READY) when its {@link StartGate} is open, its restart delay is over, and every other
+ * task of its slot has terminated or is on a node that is down. Unlike in SwarmKit, no timeout starts it, so the
+ * orchestrator never causes a slot to run twice.
  *
  * <p>A task that was lost with its node may still be running, and the node may return at any moment. Its successor is
  * therefore started only once it is prepared, and the lost task is shut down in the same step; until then, whichever
@@ -40,14 +38,14 @@ final class StartPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
-        RemovalFence fence = new RemovalFence(state);
+        StartGate gate = new StartGate(state);
         MoveFence moves = new MoveFence(state);
         for (Slot slot : slotsToReconcile(state, changed)) {
             slot.tasks()
                     .stream()
-                    .filter(task -> isHeldBack(state, task))
+                    .filter(task -> isGated(state, task))
                     .reduce((older, newer) -> newer)
-                    .filter(task -> !fence.holdsBack(task) && !moves.holdsBack(task))
+                    .filter(gate::isOpen)
                     .ifPresent(task -> startIfAllowed(state, moves, slot, task, nowMillis, plan));
         }
         return plan.build();
@@ -68,12 +66,9 @@ final class StartPlanner implements Planner {
 
     private static void startIfAllowed(ClusterState state, MoveFence moves, Slot slot, Task task, long nowMillis,
             Plan.Builder plan) {
-        if (ImportPhases.isHeld(state, task)) {
-            return;
-        }
         List<Task> others = slot.otherTasks(task);
         if (others.stream()
-                .anyMatch(other -> EffectiveTaskState.holdsSlot(state, other) && !isHeldBack(state, other))) {
+                .anyMatch(other -> EffectiveTaskState.fillsSlot(state, other) && !isGated(state, other))) {
             return;
         }
         long delayEnd = RestartDelay.endMillis(state, task);
@@ -92,13 +87,13 @@ final class StartPlanner implements Planner {
             lost.stream()
                     .filter(TaskStates::isDesired)
                     .forEach(other -> plan.setDesiredState(other, TaskState.TASK_STATE_SHUTDOWN));
-            plan.setDesiredState(task, TaskState.TASK_STATE_RUNNING);
+            plan.start(task);
         } else if (stopping.size() == 1 && stopping.getFirst().getNodeId().equals(task.getNodeId())) {
             plan.startAfterStopOf(task, stopping.getFirst());
         }
     }
 
-    private static boolean isHeldBack(ClusterState state, Task task) {
-        return EffectiveTaskState.holdsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
+    private static boolean isGated(ClusterState state, Task task) {
+        return EffectiveTaskState.fillsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 }

@@ -36,7 +36,7 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
     static ActiveSlots of(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> underWay = state.rollout(service.getId())
                 .filter(rollout -> rollout.getToRevision() == service.getRevision()
-                        && (RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)));
+                        && RolloutStates.isUnfinished(rollout));
         return underWay.isPresent()
                 ? select(state, service, underWay.get(), nowMillis)
                 : new ActiveSlots(Slot.existingOf(state, service.getId()), new BitSet(), 0);
@@ -74,7 +74,8 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
 
     /** Saves the lookup of the slot's task, which could only free the lane earlier. */
     private static boolean hasFreedItsLane(SlotTimeline.Rules timing, SlotProgress progress) {
-        return timing.timelineOf(progress, Optional.empty()).phase() == SlotPhase.SETTLED && !progress.getOnProbation();
+        return timing.timelineOf(progress, Optional.empty()).phase() == SlotPhase.SETTLED && !progress.getOnProbation()
+                && progress.getFallbackRevision() == 0;
     }
 
     /**

@@ -97,7 +97,7 @@ public final class DisruptionBudget {
 
     private boolean countsAsUnavailable(Slot slot) {
         boolean running = slot.tasks().stream()
-                .anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task));
         return !running && !slot.desiredTasks().isEmpty() && (service.hasMaxUnavailable() || mayRecover(slot));
     }
 

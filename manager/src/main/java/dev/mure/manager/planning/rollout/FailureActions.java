@@ -3,12 +3,10 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
-import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.UpdateConfig.FailureAction;
@@ -18,15 +16,16 @@ import java.util.Optional;
  * Takes a rollout's failure action. Each method returns the rollback that replaces the rollout, if there is one; a
  * pause is recorded in the draft.
  */
-record FailureActions(ClusterState state, Service service, UpdatePolicy policy, RolloutDraft progress, long nowMillis) {
+record FailureActions(RoundContext round) {
 
     /** Acts on a newly counted failure, if it exceeds the tolerated ratio. */
     Optional<Rollout> onFailedTask(Task failed) {
         return actsOnFailures()
-                && policy.exceedsFailureRatio(progress.failureCount(), progress.rollout().getSlotsTotal())
-                        ? rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE,
-                                RolloutTransitions.dueToFailureOf(failed.getId()))
-                        : Optional.empty();
+                && round.policy().exceedsFailureRatio(round.progress().failureCount(),
+                        round.progress().rollout().getSlotsTotal())
+                                ? rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE,
+                                        RolloutTransitions.dueToFailureOf(failed.getId()))
+                                : Optional.empty();
     }
 
     /**
@@ -34,13 +33,14 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
      * an inconclusive verdict.
      */
     Optional<Rollout> onVerdict() {
-        TrafficVerdict verdict = progress.rollout().getVerdict();
+        TrafficVerdict verdict = round.progress().rollout().getVerdict();
         boolean judged =
-                RolloutStates.isJudged(service, progress.rollout()) || Fronts.judge(service, progress.rollout());
+                RolloutStates.isJudged(round.service(), round.progress().rollout())
+                        || Fronts.judge(round.service(), round.progress().rollout());
         if (!Verdicts.isFailing(verdict) || !judged || !actsOnFailures()) {
             return Optional.empty();
         }
-        progress.rollout().setFailure(Verdicts.toFailure(verdict));
+        round.progress().rollout().setFailure(Verdicts.toFailure(verdict));
         String reason = "because " + verdict.getSummary();
         return verdict.getOutcome() == TrafficVerdict.Outcome.SLOW || verdict.getInconclusive()
                 ? pause(PauseCause.PAUSE_CAUSE_FAILURE, reason)
@@ -54,29 +54,33 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
      */
     Optional<Rollout> onMissedDeadline(String blocker) {
         return rollBackOrPause(PauseCause.PAUSE_CAUSE_NO_PROGRESS,
-                RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), blocker));
+                RolloutTransitions.withoutProgress(round.policy().progressDeadlineMillis(), blocker));
     }
 
     private boolean actsOnFailures() {
-        return policy.failureAction() != FailureAction.CONTINUE
-                && RolloutStates.isMonitored(progress.rollout().buildPartial());
+        return round.policy().failureAction() != FailureAction.CONTINUE
+                && RolloutStates.isMonitored(round.progress().rollout().buildPartial());
     }
 
     /** Rolls back if the policy requires it and a target revision exists, and pauses otherwise. */
     private Optional<Rollout> rollBackOrPause(PauseCause cause, String reason) {
-        Rollout.Builder rollout = progress.rollout();
-        boolean shouldRollBack = policy.failureAction() == FailureAction.ROLLBACK
+        Rollout.Builder rollout = round.progress().rollout();
+        boolean shouldRollBack = round.policy().failureAction() == FailureAction.ROLLBACK
                 && !RolloutStates.isRollback(rollout.buildPartial());
         Optional<Revision> target =
-                shouldRollBack ? new RollbackTargets(state, service).automaticTarget() : Optional.empty();
+                shouldRollBack
+                        ? new RollbackTargets(round.state(), round.service()).automaticTarget()
+                        : Optional.empty();
         if (target.isEmpty()) {
             return pause(cause, shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason);
         }
-        return Optional.of(Rollback.afterFailure(state, service, target.get(), progress.build(), reason, nowMillis));
+        return Optional.of(Rollback.afterFailure(round.state(), round.service(), target.get(), round.progress().build(),
+                reason, round.nowMillis()));
     }
 
     private Optional<Rollout> pause(PauseCause cause, String reason) {
-        RolloutTransitions.pause(progress.rollout(), cause, reason, StateTime.wallTime(state, nowMillis));
+        RolloutTransitions.pause(round.progress().rollout(), cause, reason,
+                StateTime.wallTime(round.state(), round.nowMillis()));
         return Optional.empty();
     }
 }

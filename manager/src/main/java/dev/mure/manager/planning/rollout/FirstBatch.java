@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.WrittenData;
+import dev.mure.manager.planning.storage.location.WrittenData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
@@ -9,7 +9,9 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.SlotProgressOrBuilder;
 import dev.mure.v1.Task;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The slots that an update starts before its release has proved itself. Their new tasks must run for a short time before
@@ -31,6 +33,22 @@ final class FirstBatch {
                 .mapToLong(slot -> slot.getSettledClockMillis() + waitMillis).min().orElse(Long.MAX_VALUE);
     }
 
+    /**
+     * The places in the first batch, which has one per lane.
+     *
+     * @param nextFreeAt the time at which another becomes free, or {@link SlotTimeline#UNKNOWN}
+     */
+    record Places(int free, long nextFreeAt) {}
+
+    /** Returns the places that the counted slots leave, because their new tasks have yet to prove themselves. */
+    static Places places(RoundContext round, Predicate<SlotTransition> counted) {
+        List<Long> takenUntil = round.transitions().stream().filter(counted)
+                .map(transition -> round.timelineOf(transition).inFirstBatchUntil())
+                .filter(until -> until > round.nowMillis()).sorted().toList();
+        return new Places(round.policy().lanes() - takenUntil.size(),
+                takenUntil.isEmpty() ? SlotTimeline.UNKNOWN : takenUntil.getFirst());
+    }
+
     /** Returns how long the slot's new task must run; 0 if the slot is not in the first batch, or nothing waits. */
     long waitMillis(SlotProgressOrBuilder slot) {
         long started = slot.getStartedClockMillis();
@@ -38,7 +56,7 @@ final class FirstBatch {
     }
 
     /** Returns the state time until which a healthy slot's lane is closed to running slots; 0 if it is not closed. */
-    long holdsLaneUntil(SlotProgressOrBuilder slot, Optional<Task> newTask) {
+    long closesLaneUntil(SlotProgressOrBuilder slot, Optional<Task> newTask) {
         if (!slot.getGood() || waitMillis(slot) == 0) {
             return 0;
         }

@@ -51,12 +51,12 @@ final class Probation {
     }
 
     /** True if only slots on probation may take a lane. */
-    boolean holdsLanes() {
+    boolean closesLanes() {
         return ratioExceeded && !slots.isEmpty();
     }
 
     /** True if no old task may stop before its new task runs, because a slot on probation has already lost its own. */
-    boolean holdsSwaps() {
+    boolean forbidsSwaps() {
         return ratioExceeded && slots.stream().anyMatch(slot -> !slot.isDirty());
     }
 
@@ -66,7 +66,7 @@ final class Probation {
     }
 
     /** Returns the state time until which the running tasks on probation hold the lanes at most; 0 if none does. */
-    long holdsLanesUntil() {
+    long closesLanesUntil() {
         return ratioExceeded
                 ? slots.stream().flatMap(slot -> slot.successor().stream()).filter(TaskStates::isRunning)
                         .mapToLong(this::endsAt).max().orElse(0)

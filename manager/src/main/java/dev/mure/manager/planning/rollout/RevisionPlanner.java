@@ -97,7 +97,7 @@ public final class RevisionPlanner implements Planner {
     private static boolean isIdle(ClusterState state, Service service) {
         Optional<Rollout> rollout = state.rollout(service.getId());
         return rollout.filter(existing -> existing.getToRevision() != service.getRevision()
-                || RolloutStates.isInProgress(existing) || RolloutStates.isPaused(existing)
+                || RolloutStates.isUnfinished(existing)
                 || TrafficWatches.withholdsStability(service, existing)).isEmpty();
     }
 
@@ -140,7 +140,7 @@ public final class RevisionPlanner implements Planner {
         for (Slot slot : slots) {
             Optional<Task> currentTask = slot.tasks()
                     .stream()
-                    .filter(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task))
+                    .filter(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task))
                     .filter(task -> current.isUpToDate(task) && !TaskStates.failsAfterEarlyPass(task))
                     .findFirst()
                     .or(() -> completedTask(state, current, slot));

@@ -139,7 +139,7 @@ public final class RolloutControl {
             return new Outcome.Rejected("service " + service.getName() + " is already rolling back to revision "
                     + existing.get().getToRevision() + ": pause it, or update the service");
         }
-        if (existing.filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+        if (existing.filter(RolloutStates::isUnfinished)
                 .isEmpty()) {
             return new Outcome.Rejected("service " + service.getName()
                     + " has no update in progress: to roll back a finished one, use `service rollback`");
@@ -154,7 +154,7 @@ public final class RolloutControl {
     /** Changes the policy of the active rollout. The caller must have validated the values. */
     public static Outcome set(ClusterState state, Service service, SetRollout changes) {
         Optional<Rollout> existing = state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout));
+                .filter(RolloutStates::isUnfinished);
         return existing.<Outcome>map(rollout -> changed(rollout,
                 next -> applyPolicy(changed(rollout.getPolicy(), changes), service, next)))
                 .orElseGet(() -> new Outcome.Rejected("service " + service.getName()

@@ -63,7 +63,7 @@ public final class RolloutPlanner implements Planner {
      */
     private static boolean needsReconcile(ClusterState state, Service service) {
         return dependsOnNodes(state, service) || state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                .filter(RolloutStates::isUnfinished)
                 .isPresent();
     }
 
@@ -118,7 +118,7 @@ public final class RolloutPlanner implements Planner {
             Optional<Rollout> existing,
             long nowMillis) {
         return existing.filter(rollout -> rollout.getToRevision() == service.getRevision())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)
+                .filter(rollout -> RolloutStates.isUnfinished(rollout)
                         || transitions.stream().noneMatch(SlotTransition::isDirty))
                 .or(() -> RolloutStart.forUpdate(state, service, transitions, existing, nowMillis));
     }

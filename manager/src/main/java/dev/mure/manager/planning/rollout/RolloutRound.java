@@ -23,91 +23,80 @@ import java.util.stream.Collectors;
  */
 final class RolloutRound {
 
-    private final ClusterState state;
-    private final Service service;
-    private final ActiveSlots active;
-    private final List<SlotTransition> transitions;
-    private final UpdatePolicy policy;
-    private final RolloutDraft progress;
-    private final SlotTimeline.Rules timing;
+    private final RoundContext round;
     private final SlotSwaps swaps;
     private final Plan.Builder plan;
-    private final long nowMillis;
     private Probation probation;
 
-    private RolloutRound(ClusterState state, Service service, Rollout rollout, ActiveSlots active,
-            List<SlotTransition> transitions, IdSource ids, long nowMillis, Plan.Builder plan) {
-        this.state = state;
-        this.service = service;
-        this.active = active;
-        this.transitions = transitions;
-        this.policy = UpdatePolicy.of(service, rollout.getPolicy(), active.total());
-        this.progress = new RolloutDraft(rollout, active.finished());
-        this.timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
-        this.probation = timing.probation();
-        this.swaps = new SlotSwaps(state, service, policy, progress, ids, nowMillis, plan);
+    private RolloutRound(RoundContext round, IdSource ids, Plan.Builder plan) {
+        this.round = round;
+        this.probation = round.timing().probation();
+        this.swaps = new SlotSwaps(round, ids, plan);
         this.plan = plan;
-        this.nowMillis = nowMillis;
     }
 
     /** Returns the rollout after one step, and adds the task mutations to the plan. */
     static Rollout advance(ClusterState state, Service service, Rollout rollout, ActiveSlots active,
             List<SlotTransition> transitions, IdSource ids, long nowMillis, Plan.Builder plan) {
-        if (!RolloutStates.isInProgress(rollout) && !RolloutStates.isPaused(rollout)) {
+        if (!RolloutStates.isUnfinished(rollout)) {
             return LateVerdicts.actOn(state, service, rollout, nowMillis);
         }
-        return new RolloutRound(state, service, rollout, active, transitions, ids, nowMillis, plan).run();
+        return new RolloutRound(RoundContext.of(state, service, rollout, active, transitions, nowMillis), ids, plan)
+                .run();
     }
 
     /** Any phase up to the stages may pause the rollout, and scaling may let it continue. */
     private Rollout run() {
         trackSlots();
         Optional<Task> failedTask =
-                new SlotOutcomes(state, service, policy, timing, nowMillis).record(transitions, progress, plan);
+                new SlotOutcomes(round, plan).record();
         if (failedTask.isPresent()) {
-            probation = new Probation(state, service, progress.build());
+            probation = new Probation(round.state(), round.service(), round.progress().build());
         }
         Optional<Rollout> rollback = actOnFailures(failedTask);
         if (rollback.isPresent()) {
             return rollback.get();
         }
-        ShareStages shares = new ShareStages(state, service, policy, transitions, progress, nowMillis);
+        ShareStages shares = new ShareStages(round);
         advanceStartedSlots(shares);
-        if (progress.isAdvancing()) {
-            endReachedStage(List.of(shares, new SlotStages(state, policy, transitions, progress, nowMillis)));
+        if (round.progress().isAdvancing()) {
+            endReachedStage(List.of(shares, new SlotStages(round)));
         }
-        if (progress.isAdvancing()) {
+        if (round.progress().isAdvancing()) {
             startNextSlots(shares);
             completeIfDone();
         } else {
-            swaps.cancelPreparedTasks(transitions);
+            swaps.cancelPreparedTasks();
         }
-        return progress.build();
+        return round.progress().build();
     }
 
     // ---- tracking slots
 
     /** Brings the recorded progress in line with the slots as they are now. */
     private void trackSlots() {
-        progress.retain(active.slots().stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
-        Set<Integer> updatable = transitions.stream()
+        round.progress().retain(round.active().slots().stream().map(Slot::number).collect(Collectors.toSet()),
+                round.nowMillis());
+        Set<Integer> updatable = round.transitions().stream()
                 .filter(transition -> !transition.waitsForRegistry() && transition.nodeRefusal().isEmpty()
-                        && swaps.dataWaitReason(transition).isEmpty() && !isHeldByOtherSlot(transition))
+                        && swaps.dataWaitReason(transition).isEmpty() && !isFrozenByOtherSlot(transition))
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
-        progress.suspendDeadlines(updatable, policy.startDeadline(nowMillis));
+        round.progress().suspendDeadlines(updatable, round.policy().startDeadline(round.nowMillis()));
         adoptOverlappingSlots();
-        if (progress.nextStage(policy).isPresent()) {
+        if (round.progress().nextStage(round.policy()).isPresent()) {
             // A scale-up before a stage adds slots that have to be updated.
-            int toUpdate = active.queued() + progress.finishedCount() + (int) transitions.stream()
-                    .filter(transition -> transition.isDirty() || progress.started(transition.number())).count();
-            progress.rollout().setSlotsTotal(Math.max(progress.rollout().getSlotsTotal(), toUpdate));
+            int toUpdate = round.active().queued() + round.progress().finishedCount()
+                    + (int) round.transitions().stream()
+                            .filter(transition -> transition.isDirty() || round.progress().started(transition.number()))
+                            .count();
+            round.progress().rollout().setSlotsTotal(Math.max(round.progress().rollout().getSlotsTotal(), toUpdate));
         }
     }
 
-    private boolean isHeldByOtherSlot(SlotTransition transition) {
-        return timing.isHeld() && !transition.serving().isEmpty()
-                && !progress.timelineOf(transition, timing).failsCheck();
+    private boolean isFrozenByOtherSlot(SlotTransition transition) {
+        return round.timing().isFrozen() && !transition.serving().isEmpty()
+                && !round.timelineOf(transition).failsCheck();
     }
 
     /**
@@ -116,9 +105,11 @@ final class RolloutRound {
      * rollout is paused.
      */
     private void adoptOverlappingSlots() {
-        for (SlotTransition transition : transitions) {
-            if (transition.runsAlongside() && !progress.started(transition.number())) {
-                progress.start(transition.number(), nowMillis, policy.slotDeadline(transition, nowMillis))
+        for (SlotTransition transition : round.transitions()) {
+            if (transition.runsAlongside() && !round.progress().started(transition.number())) {
+                round.progress()
+                        .start(transition.number(), round.nowMillis(),
+                                round.policy().slotDeadline(transition, round.nowMillis()))
                         .setOrder(UpdateConfig.Order.START_FIRST);
             }
         }
@@ -128,7 +119,7 @@ final class RolloutRound {
 
     /** Returns the rollback that replaces the rollout, if a failed task, a verdict or the deadline causes one. */
     private Optional<Rollout> actOnFailures(Optional<Task> failedTask) {
-        FailureActions failures = new FailureActions(state, service, policy, progress, nowMillis);
+        FailureActions failures = new FailureActions(round);
         Optional<Rollout> rollback = Optional.empty();
         if (failedTask.isPresent()) {
             rollback = failures.onFailedTask(failedTask.get());
@@ -137,12 +128,12 @@ final class RolloutRound {
             rollback = failures.onVerdict();
         }
         if (rollback.isEmpty() && isProgressDeadlineRunning()) {
-            if (nowMillis >= progress.rollout().getProgressDeadlineClockMillis()) {
-                swaps.lastMovingMillis().ifPresent(at -> progress.recordProgress(at, policy));
+            if (round.nowMillis() >= round.progress().rollout().getProgressDeadlineClockMillis()) {
+                swaps.lastMovingMillis().ifPresent(at -> round.progress().recordProgress(at, round.policy()));
             }
-            long deadline = progress.rollout().getProgressDeadlineClockMillis();
+            long deadline = round.progress().rollout().getProgressDeadlineClockMillis();
             wakeAt(deadline);
-            if (nowMillis >= deadline) {
+            if (round.nowMillis() >= deadline) {
                 rollback = failures.onMissedDeadline(describeBlocker());
             }
         }
@@ -150,21 +141,23 @@ final class RolloutRound {
     }
 
     private boolean isProgressDeadlineRunning() {
-        return progress.isAdvancing() && !allSlotsUpdated() && progress.rollout().getProgressDeadlineClockMillis() != 0
-                && progress.rollout().getCanaryUntilClockMillis() == 0;
+        return round.progress().isAdvancing() && !allSlotsUpdated()
+                && round.progress().rollout().getProgressDeadlineClockMillis() != 0
+                && round.progress().rollout().getCanaryUntilClockMillis() == 0;
     }
 
     /** Describes what the first in-progress or failed slot is waiting for; empty if that is unknown. */
     private String describeBlocker() {
-        if (timing.isHeld()) {
+        if (round.timing().isFrozen()) {
             return "a new task fails its health check";
         }
-        for (SlotTransition transition : transitions) {
+        for (SlotTransition transition : round.transitions()) {
             int slot = transition.number();
-            if (progress.find(slot).isPresent() && (transition.isDirty() || progress.isInProgress(slot))) {
+            if (round.progress().find(slot).isPresent()
+                    && (transition.isDirty() || round.progress().isInProgress(slot))) {
                 String reason = swaps.dataWaitReason(transition).or(transition::nodeRefusal)
                         .or(() -> transition.successor().map(RolloutRound::errorOrMessage))
-                        .orElse(progress.rollout().getFailure().getError());
+                        .orElse(round.progress().rollout().getFailure().getError());
                 return reason.isEmpty() ? "" : "slot " + slot + ": " + reason;
             }
         }
@@ -181,8 +174,9 @@ final class RolloutRound {
         shares.requeueLostSlots();
         shares.followScaling();
         shares.enforceStartFirst();
-        swaps.advance(transitions, active.omitted(), shares, probation.holdsSwaps(), timing);
-        for (SlotTransition transition : SlotTransition.waitingForNode(state, service, active.slots())) {
+        swaps.advance(shares, probation);
+        for (SlotTransition transition : SlotTransition.waitingForNode(round.state(), round.service(),
+                round.active().slots())) {
             swaps.cancelIfNotStarted(transition);
         }
     }
@@ -193,7 +187,7 @@ final class RolloutRound {
             boolean reached = stages.isReached();
             stages.updateTimers(reached);
             if (reached) {
-                OptionalLong nextCheck = timing.isHeld() ? OptionalLong.empty() : stages.pauseOrPass();
+                OptionalLong nextCheck = round.timing().isFrozen() ? OptionalLong.empty() : stages.pauseOrPass();
                 nextCheck.ifPresent(this::wakeAt);
                 return;
             }
@@ -201,14 +195,14 @@ final class RolloutRound {
     }
 
     private void startNextSlots(ShareStages shares) {
-        Lanes lanes = new Lanes(state, policy, timing, transitions, progress, nowMillis, this::wakeAt);
+        Lanes lanes = new Lanes(round, this::wakeAt);
         if (!shares.awaitsOldTask()) {
             for (SlotTransition transition : lanes.slotsToStart(probation)) {
                 swaps.start(transition);
             }
         }
         shares.enforceStartFirst();
-        for (SlotTransition transition : transitions) {
+        for (SlotTransition transition : round.transitions()) {
             if (transition.serving().isEmpty()) {
                 swaps.cancelIfNotStarted(transition);
             }
@@ -222,27 +216,28 @@ final class RolloutRound {
 
     /** True if every slot is on the new revision and none is in progress. */
     private boolean allSlotsUpdated() {
-        return transitions.stream()
-                .noneMatch(transition -> transition.isDirty() || progress.isInProgress(transition.number()));
+        return round.transitions().stream()
+                .noneMatch(transition -> transition.isDirty() || round.progress().isInProgress(transition.number()));
     }
 
     private void completeIfDone() {
-        if (!allSlotsUpdated() || timing.isHeld()) {
+        if (!allSlotsUpdated() || round.timing().isFrozen()) {
             return;
         }
-        Rollout.Builder rollout = progress.rollout();
-        long completeAt = TrafficWatches.holdUntilMillis(service, rollout).orElse(rollout.getWatchUntilClockMillis());
-        if (nowMillis < completeAt) {
+        Rollout.Builder rollout = round.progress().rollout();
+        long completeAt =
+                TrafficWatches.holdUntilMillis(round.service(), rollout).orElse(rollout.getWatchUntilClockMillis());
+        if (round.nowMillis() < completeAt) {
             wakeAt(completeAt);
             return;
         }
-        TrafficWatches.onCompletion(service, rollout, nowMillis);
-        RolloutTransitions.complete(rollout, state, nowMillis);
+        TrafficWatches.onCompletion(round.service(), rollout, round.nowMillis());
+        RolloutTransitions.complete(rollout, round.state(), round.nowMillis());
     }
 
     private void wakeAt(long atMillis) {
         if (atMillis != Long.MAX_VALUE) {
-            plan.wakeAt(TimerKey.service(service.getId()), atMillis);
+            plan.wakeAt(TimerKey.service(round.service().getId()), atMillis);
         }
     }
 }

@@ -4,18 +4,15 @@ import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.spec.PersistentData;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
-import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig.Order;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -26,52 +23,41 @@ import java.util.stream.Stream;
  */
 final class ShareStages implements Stages {
 
-    private final ClusterState state;
-    private final Service service;
-    private final UpdatePolicy policy;
-    private final List<SlotTransition> transitions;
-    private final RolloutDraft progress;
-    private final long nowMillis;
+    private final RoundContext round;
     /** Chosen once, because the transitions do not reflect the stops that this step plans. */
     private final Optional<Integer> retainingSlot;
 
-    ShareStages(ClusterState state, Service service, UpdatePolicy policy, List<SlotTransition> transitions,
-            RolloutDraft progress, long nowMillis) {
-        this.state = state;
-        this.service = service;
-        this.policy = policy;
-        this.transitions = transitions;
-        this.progress = progress;
-        this.nowMillis = nowMillis;
+    ShareStages(RoundContext round) {
+        this.round = round;
         this.retainingSlot = remain() && mayOverlap() ? chooseRetainingSlot() : Optional.empty();
     }
 
     private boolean remain() {
-        return !RolloutStates.remainingShares(progress.rollout()).isEmpty();
+        return !RolloutStates.remainingShares(round.progress().rollout()).isEmpty();
     }
 
     /** Two tasks share their data only on request. */
     private boolean mayOverlap() {
-        return policy.config().getOrder() == Order.START_FIRST || state.currentRevision(service)
+        return round.policy().config().getOrder() == Order.START_FIRST || round.state().currentRevision(round.service())
                 .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
                 .isEmpty();
     }
 
     /** Prefers a slot that needs no extra task for this, and otherwise the slot that would be updated last. */
     private Optional<Integer> chooseRetainingSlot() {
-        return transitions.stream()
+        return round.transitions().stream()
                 .filter(transition -> transition.serving().stream().anyMatch(TaskStates::isRunning))
-                .max(Comparator.comparing((SlotTransition transition) -> !progress.started(transition.number()))
-                        .thenComparing(transition -> progress.find(transition.number())
+                .max(Comparator.comparing((SlotTransition transition) -> !round.progress().started(transition.number()))
+                        .thenComparing(transition -> round.progress().find(transition.number())
                                 .filter(slot -> slot.getOrder() == Order.START_FIRST)
                                 .isPresent())
                         .thenComparing(transition -> !isHealthy(transition))
-                        .thenComparing(SlotPriority.comparator(state, progress)))
+                        .thenComparing(SlotPriority.comparator(round.state(), round.progress())))
                 .map(SlotTransition::number);
     }
 
     private boolean isHealthy(SlotTransition transition) {
-        return progress.find(transition.number()).filter(SlotProgress.Builder::getGood).isPresent();
+        return round.progress().find(transition.number()).filter(SlotProgress.Builder::getGood).isPresent();
     }
 
     /** True if the slot's old task must keep serving. */
@@ -81,22 +67,22 @@ final class ShareStages implements Stages {
 
     /** Switches the retaining slot to start-first, once it has a lane. */
     void enforceStartFirst() {
-        retainingSlot.filter(slot -> retainsOldTask(slot) && progress.started(slot))
-                .flatMap(progress::find)
+        retainingSlot.filter(slot -> retainsOldTask(slot) && round.progress().started(slot))
+                .flatMap(round.progress()::find)
                 .ifPresent(slot -> slot.setOrder(Order.START_FIRST).clearOrderReason());
     }
 
     /**
      * Queues a slot for another update if it has lost its healthy new task without a failure, for example with its
-     * node. The restart policy does not replace that task, because the old task still holds the slot.
+     * node. The restart policy does not replace that task, because the old task still fills the slot.
      */
     void requeueLostSlots() {
         if (!remain()) {
             return;
         }
-        for (SlotTransition transition : transitions) {
+        for (SlotTransition transition : round.transitions()) {
             if (!transition.serving().isEmpty() && transition.successor().isEmpty() && isHealthy(transition)) {
-                progress.requeue(transition.number());
+                round.progress().requeue(transition.number());
             }
         }
     }
@@ -106,24 +92,24 @@ final class ShareStages implements Stages {
      * A rollout that is paused at the stage continues if it has too few new tasks, and so reaches the same stage again.
      */
     void followScaling() {
-        Rollout.Builder rollout = progress.rollout();
-        if (!remain() || !service.hasReplicated()) {
+        Rollout.Builder rollout = round.progress().rollout();
+        if (!remain() || !round.service().hasReplicated()) {
             return;
         }
         boolean pausedAtStage = rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY;
-        if (service.getReplicated().getReplicas() > 0) {
+        if (round.service().getReplicated().getReplicas() > 0) {
             if (pausedAtStage && mustReachStageAgain()) {
-                RolloutStart.resume(rollout, policy, nowMillis).clearShareSinceClockMillis();
+                RolloutStart.resume(rollout, round.policy(), round.nowMillis()).clearShareSinceClockMillis();
             }
-        } else if (progress.isAdvancing() || (pausedAtStage && rollout.getShareSinceClockMillis() > 0)) {
+        } else if (round.progress().isAdvancing() || (pausedAtStage && rollout.getShareSinceClockMillis() > 0)) {
             RolloutTransitions.pause(rollout.clearShareSinceClockMillis(), PauseCause.PAUSE_CAUSE_CANARY,
                     "because the service was scaled to 0: scale it up to continue its stage, or promote or abort it",
-                    StateTime.wallTime(state, nowMillis));
+                    StateTime.wallTime(round.state(), round.nowMillis()));
         }
     }
 
     private boolean mustReachStageAgain() {
-        boolean wasScaledToZero = progress.rollout().getShareSinceClockMillis() == 0;
+        boolean wasScaledToZero = round.progress().rollout().getShareSinceClockMillis() == 0;
         return wasScaledToZero || (oldTasks().anyMatch(TaskStates::isRunning) && !hasStartedSlotsFor(currentShare()));
     }
 
@@ -132,74 +118,77 @@ final class ShareStages implements Stages {
      * be replaced like broken ones, which would end the stages.
      */
     boolean awaitsOldTask() {
-        long updateVersion = state.currentRevision(service).map(current -> current.getMeta().getCreatedVersion())
-                .orElse(0L);
+        long updateVersion =
+                round.state().currentRevision(round.service()).map(current -> current.getMeta().getCreatedVersion())
+                        .orElse(0L);
         return remain() && oldTasks().noneMatch(TaskStates::isRunning) && oldTasks()
                 .anyMatch(task -> task.getMeta().getCreatedVersion() > updateVersion && !task.hasRestart());
     }
 
     private Stream<Task> oldTasks() {
-        return transitions.stream().flatMap(transition -> transition.oldTasks().stream())
-                .filter(task -> EffectiveTaskState.holdsSlot(state, task));
+        return round.transitions().stream().flatMap(transition -> transition.oldTasks().stream())
+                .filter(task -> EffectiveTaskState.fillsSlot(round.state(), task));
     }
 
     private int currentShare() {
-        return RolloutStates.remainingShares(progress.rollout()).getFirst();
+        return RolloutStates.remainingShares(round.progress().rollout()).getFirst();
     }
 
     /** The current stage's share is in effect once its slots have settled, provided that an old task is left. */
     @Override
     public boolean isReached() {
-        return remain() && transitions.stream().anyMatch(SlotTransition::isDirty)
-                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
+        return remain() && round.transitions().stream().anyMatch(SlotTransition::isDirty)
+                && round.transitions().stream()
+                        .noneMatch(transition -> round.progress().isInProgress(transition.number()))
                 && hasStartedSlotsFor(currentShare());
     }
 
     @Override
     public void updateTimers(boolean reached) {
-        Rollout.Builder rollout = progress.rollout();
+        Rollout.Builder rollout = round.progress().rollout();
         if (reached && rollout.getShareSinceClockMillis() == 0) {
-            rollout.setShareSinceClockMillis(Math.max(1, nowMillis));
+            rollout.setShareSinceClockMillis(Math.max(1, round.nowMillis()));
         } else if (!reached && rollout.getShareSinceClockMillis() > 0) {
             // The time in the stage does not count against the progress deadline. Restarting the deadline instead
             // would let a slot that keeps failing postpone it forever.
-            progress.excludeFromDeadline(rollout.getShareSinceClockMillis(), nowMillis, policy);
+            round.progress().excludeFromDeadline(rollout.getShareSinceClockMillis(), round.nowMillis(), round.policy());
             rollout.clearShareSinceClockMillis().clearCanaryUntilClockMillis();
         }
     }
 
     private boolean hasStartedSlotsFor(int percent) {
-        return progress.started() >= Stage.ofShare(percent, policy.slots()).slots() || transitions.stream()
-                .allMatch(transition -> !transition.isDirty() || progress.started(transition.number()));
+        return round.progress().started() >= Stage.ofShare(percent, round.policy().slots()).slots()
+                || round.transitions().stream()
+                        .allMatch(transition -> !transition.isDirty() || round.progress().started(transition.number()));
     }
 
     /** Pauses if the policy has no wait, and otherwise passes the stage after the wait and the verdict. */
     @Override
     public OptionalLong pauseOrPass() {
-        Rollout.Builder rollout = progress.rollout();
-        long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
-        if (policy.canaryWaitMillis() == 0) {
+        Rollout.Builder rollout = round.progress().rollout();
+        long monitoredUntil = round.progress().lastSettledMillis() + round.policy().monitorMillis();
+        if (round.policy().canaryWaitMillis() == 0) {
             rollout.clearCanaryUntilClockMillis();
-            if (nowMillis < monitoredUntil) {
+            if (round.nowMillis() < monitoredUntil) {
                 return OptionalLong.of(monitoredUntil);
             }
             RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_CANARY,
                     "at a share of " + currentShare() + " % of the requests: promote, resume or abort it",
-                    StateTime.wallTime(state, nowMillis));
+                    StateTime.wallTime(round.state(), round.nowMillis()));
             return OptionalLong.empty();
         }
-        boolean judged = RolloutStates.isJudged(service, rollout);
+        boolean judged = RolloutStates.isJudged(round.service(), rollout);
         // A new leader has lost the scores, so it repeats the wait.
-        long leaderSince = judged ? state.cluster().map(Cluster::getLeaderSinceClockMillis).orElse(0L) : 0;
+        long leaderSince = judged ? round.state().cluster().map(Cluster::getLeaderSinceClockMillis).orElse(0L) : 0;
         long until = Math.max(monitoredUntil,
-                Math.max(rollout.getShareSinceClockMillis(), leaderSince) + policy.canaryWaitMillis());
+                Math.max(rollout.getShareSinceClockMillis(), leaderSince) + round.policy().canaryWaitMillis());
         rollout.setCanaryUntilClockMillis(until);
-        if (nowMillis < until) {
+        if (round.nowMillis() < until) {
             return OptionalLong.of(until);
         }
         if (!judged || Verdicts.coversCurrentStage(rollout.buildPartial())) {
             pass(rollout);
-            progress.recordProgress(nowMillis, policy);
+            round.progress().recordProgress(round.nowMillis(), round.policy());
         }
         return OptionalLong.empty();
     }

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Revision;
@@ -45,7 +45,7 @@ record SlotFallback(ClusterState state, Service service, IdSource ids, Plan.Buil
         if (state.revision(service.getId(), target.get().getNumber()).isEmpty()) {
             plan.put(target.get());
         }
-        plan.create(NewTask.heldBack(ids, transition.slot().id(), target.get().getNumber(),
+        plan.create(NewTask.gated(ids, transition.slot().id(), target.get().getNumber(),
                 Optional.of(transition.slot().tasks().getLast())).build());
         transition.successor().ifPresent(plan::cancel);
         return true;

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;

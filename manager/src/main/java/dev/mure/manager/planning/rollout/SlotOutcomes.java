@@ -3,14 +3,11 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.traffic.TaskStop;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,43 +20,39 @@ final class SlotOutcomes {
     private static final long QUICK_STOP_MILLIS = 1_000;
     private static final long EXTENSION_MILLIS = 30_000;
 
-    private final Service service;
-    private final UpdatePolicy policy;
-    private final SlotTimeline.Rules timing;
+    private final RoundContext round;
     private final FailureRule failureRule;
-    private final long nowMillis;
+    private final Plan.Builder plan;
 
-    SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, SlotTimeline.Rules timing, long nowMillis) {
-        this.service = service;
-        this.policy = policy;
-        this.timing = timing;
-        this.failureRule = new FailureRule(state);
-        this.nowMillis = nowMillis;
+    SlotOutcomes(RoundContext round, Plan.Builder plan) {
+        this.round = round;
+        this.failureRule = new FailureRule(round.state());
+        this.plan = plan;
     }
 
     /** Records the outcomes of all slots. Returns the first task whose failure is newly counted. */
-    Optional<Task> record(List<SlotTransition> transitions, RolloutDraft progress, Plan.Builder plan) {
+    Optional<Task> record() {
         Optional<Task> firstFailed = Optional.empty();
-        for (SlotTransition transition : transitions) {
-            Optional<Task> counted = record(transition, progress, plan);
+        for (SlotTransition transition : round.transitions()) {
+            Optional<Task> counted = record(transition);
             firstFailed = firstFailed.or(() -> counted);
         }
         return firstFailed;
     }
 
-    private Optional<Task> record(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
+    private Optional<Task> record(SlotTransition transition) {
         Optional<Task> firstFailed = Optional.empty();
         for (Task terminated : transition.terminatedSuccessors()) {
-            if (!isRelevant(transition, terminated, progress)) {
+            if (!isRelevant(transition, terminated)) {
                 continue;
             }
-            SlotProgress.Builder slot = progress.getOrCreate(transition.number());
+            SlotProgress.Builder slot = round.progress().getOrCreate(transition.number());
             boolean tolerated = false;
-            if (failureRule.isFailure(terminated) && !failureRule.excuse(terminated, service, slot)) {
+            if (failureRule.isFailure(terminated) && !failureRule.excuse(terminated, round.service(), slot)) {
                 tolerated = FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
                 if (!tolerated) {
                     Optional<Task> counted =
-                            countFailure(terminated, terminated.getStatus().getError(), slot, progress);
+                            countFailure(terminated, terminated.getStatus().getError(), slot);
                     firstFailed = firstFailed.or(() -> counted);
                 }
             }
@@ -68,25 +61,25 @@ final class SlotOutcomes {
                         tolerated ? FailureRule.retryElsewhereAt(terminated, slot) : failureRule.retryAt(terminated));
             }
         }
-        Optional<SlotProgress.Builder> slot = progress.find(transition.number());
-        progress.timelineOf(transition, timing).awaitedStop()
-                .ifPresent(stop -> extendDeadlines(stop, transition.number(), progress, plan));
-        if (slot.isPresent() && progress.isInProgress(transition.number())) {
-            settleIfDone(transition, slot.get(), progress, plan);
+        Optional<SlotProgress.Builder> slot = round.progress().find(transition.number());
+        round.timelineOf(transition).awaitedStop()
+                .ifPresent(stop -> extendDeadlines(stop, transition.number()));
+        if (slot.isPresent() && round.progress().isInProgress(transition.number())) {
+            settleIfDone(transition, slot.get());
             if (isDeadlineRunning(transition, slot.get())) {
                 long deadline = slot.get().getDeadlineClockMillis();
-                plan.wakeAt(TimerKey.service(service.getId()), deadline);
-                if (nowMillis >= deadline && firstFailed.isEmpty()) {
-                    firstFailed = failOverdue(transition, slot.get(), progress);
+                wakeAt(deadline);
+                if (round.nowMillis() >= deadline && firstFailed.isEmpty()) {
+                    firstFailed = failOverdue(transition, slot.get());
                 }
             }
         } else if (firstFailed.isEmpty()) {
-            firstFailed = failIfCheckKeepsFailing(transition, progress, plan);
+            firstFailed = failIfCheckKeepsFailing(transition);
         }
         if (slot.isPresent() && slot.get().getOnProbation()) {
-            endProbationIfDue(transition, slot.get(), progress, plan);
+            endProbationIfDue(transition, slot.get());
         }
-        slot.ifPresent(entry -> cancelIfGivenUp(transition, entry, plan));
+        slot.ifPresent(entry -> cancelIfGivenUp(transition, entry));
         return firstFailed;
     }
 
@@ -94,42 +87,40 @@ final class SlotOutcomes {
      * Counts the wait for an old task as progress. The deadlines move in short steps rather than to the time of the
      * kill, so they run again soon after the wait, however it ends. All slots step at the same times, in one write.
      */
-    private void extendDeadlines(TaskStop stop, int number, RolloutDraft progress, Plan.Builder plan) {
+    private void extendDeadlines(TaskStop stop, int number) {
         long quickUntil = Math.min(stop.sinceMillis() + QUICK_STOP_MILLIS,
-                progress.rollout().getProgressDeadlineClockMillis());
-        if (nowMillis < quickUntil) {
-            plan.wakeAt(TimerKey.service(service.getId()), quickUntil);
+                round.progress().rollout().getProgressDeadlineClockMillis());
+        if (round.nowMillis() < quickUntil) {
+            wakeAt(quickUntil);
             return;
         }
-        long until = Math.min(stop.killAtMillis(), (nowMillis / EXTENSION_MILLIS + 1) * EXTENSION_MILLIS);
-        plan.wakeAt(TimerKey.service(service.getId()), until);
-        progress.recordWaitUntil(until, policy);
-        progress.extendDeadline(number, policy.startDeadline(until));
+        long until = Math.min(stop.killAtMillis(), (round.nowMillis() / EXTENSION_MILLIS + 1) * EXTENSION_MILLIS);
+        wakeAt(until);
+        round.progress().recordWaitUntil(until, round.policy());
+        round.progress().extendDeadline(number, round.policy().startDeadline(until));
     }
 
     /** Applies the start deadline to a slot that is not in progress, and whose task's early pass has not lasted. */
-    private Optional<Task> failIfCheckKeepsFailing(SlotTransition transition, RolloutDraft progress,
-            Plan.Builder plan) {
-        SlotTimeline timeline = progress.timelineOf(transition, timing);
+    private Optional<Task> failIfCheckKeepsFailing(SlotTransition transition) {
+        SlotTimeline timeline = round.timelineOf(transition);
         if (!timeline.failsCheck()) {
             return Optional.empty();
         }
-        long deadline = timeline.checkDeadline(policy);
-        if (nowMillis < deadline) {
-            plan.wakeAt(TimerKey.service(service.getId()), deadline);
+        long deadline = timeline.checkDeadline(round.policy());
+        if (round.nowMillis() < deadline) {
+            wakeAt(deadline);
             return Optional.empty();
         }
-        return failOverdue(transition, progress.getOrCreate(transition.number()), progress);
+        return failOverdue(transition, round.progress().getOrCreate(transition.number()));
     }
 
-    private void endProbationIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
-            Plan.Builder plan) {
-        long endsAt = timing.timelineOf(slot, transition.successor()).probationEndsAt();
-        if (transition.hasSucceeded() || endsAt <= nowMillis) {
+    private void endProbationIfDue(SlotTransition transition, SlotProgress.Builder slot) {
+        long endsAt = round.timing().timelineOf(slot, transition.successor()).probationEndsAt();
+        if (transition.hasSucceeded() || endsAt <= round.nowMillis()) {
             slot.clearOnProbation();
         } else if (endsAt != SlotTimeline.UNKNOWN) {
-            plan.wakeAt(TimerKey.service(service.getId()), endsAt);
-            progress.recordWaitUntil(endsAt, policy);
+            wakeAt(endsAt);
+            round.progress().recordWaitUntil(endsAt, round.policy());
         }
     }
 
@@ -137,7 +128,7 @@ final class SlotOutcomes {
      * Cancels the new task of a slot that was given up on while its old task still serves. The retry creates another
      * task.
      */
-    private static void cancelIfGivenUp(SlotTransition transition, SlotProgress.Builder slot, Plan.Builder plan) {
+    private void cancelIfGivenUp(SlotTransition transition, SlotProgress.Builder slot) {
         boolean givenUp = slot.getSettledClockMillis() > 0 && !slot.getGood();
         if (givenUp && transition.isDirty() && !transition.serving().isEmpty()) {
             transition.successor().ifPresent(plan::cancel);
@@ -149,20 +140,20 @@ final class SlotOutcomes {
      * the target revision that was due to start since the rollout began, for example in a slot added meanwhile. Tasks
      * that ran earlier and were never touched are ignored.
      */
-    private static boolean isRelevant(SlotTransition transition, Task terminated, RolloutDraft progress) {
+    private boolean isRelevant(SlotTransition transition, Task terminated) {
         long runningSince = terminated.getStatus().getRunningClockMillis();
-        return transition.isDirty() || progress.find(transition.number()).isPresent() || runningSince == 0
-                || runningSince >= progress.rollout().getStartedClockMillis();
+        return transition.isDirty() || round.progress().find(transition.number()).isPresent() || runningSince == 0
+                || runningSince >= round.progress().rollout().getStartedClockMillis();
     }
 
     /** Counts a failure, at most once per slot. Returns the task if this call counted it. */
-    private Optional<Task> countFailure(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
+    private Optional<Task> countFailure(Task failed, String error, SlotProgress.Builder slot) {
         slot.setGood(false).clearOnProbation();
         if (!slot.getFailedTaskId().isEmpty()) {
             return Optional.empty();
         }
         slot.setFailedTaskId(failed.getId());
-        progress.rollout().setFailure(failureRule.report(failed, error));
+        round.progress().rollout().setFailure(failureRule.report(failed, error));
         return Optional.of(failed);
     }
 
@@ -171,29 +162,28 @@ final class SlotOutcomes {
      * serve, the slot settles only once a task is actually running, because an earlier swap may have left it without
      * one. Neither a tolerated failure nor the removal of the new task's node settles the slot.
      */
-    private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
-            Plan.Builder plan) {
+    private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot) {
         boolean retrying = slot.getRetryClockMillis() > 0 && transition.isDirty();
         boolean tolerated = slot.getFailedTaskId().isEmpty() && slot.getInfrastructureFailures() > 0;
         if (retrying) {
             if (transition.isRunning() && !tolerated) {
-                progress.settle(slot, nowMillis, policy);
+                round.progress().settle(slot, round.nowMillis(), round.policy());
             }
         } else if (!transition.terminatedSuccessors().isEmpty()) {
             Task terminated = transition.terminatedSuccessors().getFirst();
             if (!terminated.getId().equals(slot.getLastInfrastructureTaskId())
                     && terminated.getStatus().getState() != TaskState.TASK_STATE_ORPHANED) {
                 long runningSince = terminated.getStatus().getRunningClockMillis();
-                progress.settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(),
-                        policy);
+                round.progress().settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(),
+                        round.policy());
             }
         } else if (!transition.isDirty() && transition.isPermanentlyTerminated() && slot.getRetryClockMillis() == 0) {
-            progress.settle(slot, nowMillis, policy);
+            round.progress().settle(slot, round.nowMillis(), round.policy());
             slot.setGood(transition.slot().lastDesired().filter(SlotOutcomes::isComplete).isPresent());
-            progress.recordProgress(nowMillis, policy);
+            round.progress().recordProgress(round.nowMillis(), round.policy());
         } else {
             transition.successor().filter(TaskStates::isRunning)
-                    .ifPresent(task -> settleWhenHealthy(task, slot, progress, plan));
+                    .ifPresent(task -> settleWhenHealthy(task, slot));
         }
     }
 
@@ -201,20 +191,21 @@ final class SlotOutcomes {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
     }
 
-    private void settleWhenHealthy(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
-        SlotTimeline timeline = timing.timelineOf(slot, Optional.of(task));
+    private void settleWhenHealthy(Task task, SlotProgress.Builder slot) {
+        SlotTimeline timeline = round.timing().timelineOf(slot, Optional.of(task));
         if (timeline.phaseEndsAt() == SlotTimeline.UNKNOWN) {
             return;
         }
         if (timeline.phase() != SlotPhase.HEALTHY) {
             slot.setDeadlineClockMillis(timeline.startDeadline());
-            plan.wakeAt(TimerKey.service(service.getId()), timeline.phaseEndsAt());
+            wakeAt(timeline.phaseEndsAt());
             return;
         }
-        progress.monitorUntil(timeline.takesOverAt() + policy.monitorMillis());
-        progress.settle(slot, timeline.healthyAt(), policy);
+        round.progress().monitorUntil(timeline.takesOverAt() + round.policy().monitorMillis());
+        round.progress().settle(slot, timeline.healthyAt(), round.policy());
         slot.setGood(true);
-        progress.recordWaitUntil(timing.timelineOf(slot, Optional.of(task)).laneFreeAt(), policy);
+        round.progress().recordWaitUntil(round.timing().timelineOf(slot, Optional.of(task)).laneFreeAt(),
+                round.policy());
     }
 
     /**
@@ -223,25 +214,25 @@ final class SlotOutcomes {
      */
     private boolean isDeadlineRunning(SlotTransition transition, SlotProgress.Builder slot) {
         boolean onlyWaits = slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
-                && transition.isRunning() && !timing.timelineOf(slot, transition.successor()).failsCheck();
+                && transition.isRunning() && !round.timing().timelineOf(slot, transition.successor()).failsCheck();
         return slot.getSettledClockMillis() == 0 && slot.getDeadlineClockMillis() != 0 && !onlyWaits;
     }
 
     /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
-    private Optional<Task> failOverdue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress) {
+    private Optional<Task> failOverdue(SlotTransition transition, SlotProgress.Builder slot) {
         Task overdue = transition.successor().orElseGet(() -> transition.slot().tasks().getLast());
-        Optional<Task> counted = countFailure(overdue, describeOverdue(overdue), slot, progress);
+        Optional<Task> counted = countFailure(overdue, describeOverdue(overdue), slot);
         if (!transition.serving().isEmpty()) {
-            slot.setRetryClockMillis(Math.max(nowMillis + 1, failureRule.retryAt(overdue)));
+            slot.setRetryClockMillis(Math.max(round.nowMillis() + 1, failureRule.retryAt(overdue)));
         }
-        if (progress.isInProgress(transition.number())) {
-            progress.settle(slot, nowMillis, policy);
+        if (round.progress().isInProgress(transition.number())) {
+            round.progress().settle(slot, round.nowMillis(), round.policy());
         }
         return counted;
     }
 
     private String describeOverdue(Task overdue) {
-        String deadline = RolloutTransitions.formatDuration(policy.startDeadlineMillis());
+        String deadline = RolloutTransitions.formatDuration(round.policy().startDeadlineMillis());
         if (TaskStates.failsAfterEarlyPass(overdue)) {
             return "not healthy within " + deadline + ": its health check passed at first, and then failed";
         }
@@ -249,5 +240,9 @@ final class SlotOutcomes {
                 ? overdue.getStatus().getMessage()
                 : overdue.getStatus().getError();
         return "not running within " + deadline + (error.isEmpty() ? "" : ": " + error);
+    }
+
+    private void wakeAt(long atMillis) {
+        plan.wakeAt(TimerKey.service(round.service().getId()), atMillis);
     }
 }

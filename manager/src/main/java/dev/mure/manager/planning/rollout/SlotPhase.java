@@ -17,7 +17,7 @@ public enum SlotPhase {
     /** Waits for a new task that has passed an early health check, and now fails its checks. */
     FAILING_CHECK,
     /** Keeps its old task, because the new task of another slot fails its checks. */
-    HELD,
+    FROZEN,
     /** Waits until the new task has run for the min-healthy time. */
     MIN_HEALTHY,
     /** Keeps its old task beyond the min-healthy time, because it is in the first batch. */
@@ -29,7 +29,7 @@ public enum SlotPhase {
     /** Has settled, and keeps its lane for the update delay. */
     DELAY,
     /** Has settled, and keeps its lane beyond the update delay, because it is in the first batch. */
-    HOLDING_LANE,
+    PROVING,
     /** Has settled, as healthy or as failed, and has freed its lane. */
     SETTLED
 }

@@ -1,10 +1,8 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -13,61 +11,47 @@ import java.util.OptionalLong;
  * user requested. A stage is reached when its number of slots has been started, all of them have settled, and the last
  * one has been monitored for the monitor time. Share stages limit the slots too, but {@link ShareStages} ends them.
  */
-final class SlotStages implements Stages {
+record SlotStages(RoundContext round) implements Stages {
 
-    private final ClusterState state;
-    private final UpdatePolicy policy;
-    private final List<SlotTransition> transitions;
-    private final RolloutDraft progress;
-    private final long nowMillis;
-
-    SlotStages(ClusterState state, UpdatePolicy policy, List<SlotTransition> transitions, RolloutDraft progress,
-            long nowMillis) {
-        this.state = state;
-        this.policy = policy;
-        this.transitions = transitions;
-        this.progress = progress;
-        this.nowMillis = nowMillis;
-    }
-
-    /** A stage after which no slots remain is never reached. */
     @Override
     public boolean isReached() {
-        return nextStage().filter(next -> next.percent() == 0 && progress.started() >= next.slots())
+        return nextStage().filter(next -> next.percent() == 0 && round.progress().started() >= next.slots())
                 .isPresent()
-                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
-                && transitions.stream().anyMatch(SlotTransition::isDirty);
+                && round.transitions().stream()
+                        .noneMatch(transition -> round.progress().isInProgress(transition.number()))
+                && round.transitions().stream().anyMatch(SlotTransition::isDirty);
     }
 
     @Override
     public void updateTimers(boolean reached) {
         if (!reached) {
             // A canary that is being monitored may have grown because the service was scaled up.
-            progress.rollout().clearCanaryUntilClockMillis();
+            round.progress().rollout().clearCanaryUntilClockMillis();
         }
     }
 
     /** A canary with a wait time is passed automatically after that time; every other stage pauses. */
     @Override
     public OptionalLong pauseOrPass() {
-        Rollout.Builder rollout = progress.rollout();
-        long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
-        if (nowMillis < monitoredUntil) {
+        Rollout.Builder rollout = round.progress().rollout();
+        long monitoredUntil = round.progress().lastSettledMillis() + round.policy().monitorMillis();
+        if (round.nowMillis() < monitoredUntil) {
             return OptionalLong.of(monitoredUntil);
         }
         PauseCause cause = nextStage().orElseThrow().cause();
-        if (cause != PauseCause.PAUSE_CAUSE_CANARY || policy.canaryWaitMillis() == 0) {
-            RolloutTransitions.pause(rollout, cause, pauseMessage(cause, progress.started(), rollout.getSlotsTotal()),
-                    StateTime.wallTime(state, nowMillis));
+        if (cause != PauseCause.PAUSE_CAUSE_CANARY || round.policy().canaryWaitMillis() == 0) {
+            RolloutTransitions.pause(rollout, cause,
+                    pauseMessage(cause, round.progress().started(), rollout.getSlotsTotal()),
+                    StateTime.wallTime(round.state(), round.nowMillis()));
             return OptionalLong.empty();
         }
-        long until = progress.lastSettledMillis() + policy.canaryWaitMillis();
-        if (nowMillis < until) {
+        long until = round.progress().lastSettledMillis() + round.policy().canaryWaitMillis();
+        if (round.nowMillis() < until) {
             rollout.setCanaryUntilClockMillis(until);
             return OptionalLong.of(until);
         }
-        pass(rollout, progress.started());
-        progress.recordProgress(nowMillis, policy);
+        pass(rollout, round.progress().started());
+        round.progress().recordProgress(round.nowMillis(), round.policy());
         return OptionalLong.empty();
     }
 
@@ -80,7 +64,7 @@ final class SlotStages implements Stages {
     }
 
     private Optional<Stage> nextStage() {
-        return progress.nextStage(policy);
+        return round.progress().nextStage(round.policy());
     }
 
     private static String pauseMessage(PauseCause cause, int started, int total) {

@@ -31,7 +31,7 @@ public final class SlotTimeline {
         private final FirstBatch firstBatch;
         private final Probation probation;
         private final StopWaits stopWaits;
-        private final boolean held;
+        private final boolean frozen;
         private final long delayMillis;
         private final long nowMillis;
 
@@ -41,7 +41,7 @@ public final class SlotTimeline {
             this.firstBatch = new FirstBatch(rollout);
             this.probation = new Probation(state, service, rollout);
             this.stopWaits = new StopWaits(state);
-            this.held = HealthHold.isInEffect(state, service, rollout);
+            this.frozen = HealthFreeze.isInEffect(state, service, rollout);
             this.delayMillis = StateTime.millis(rollout.getPolicy().getDelay());
             this.nowMillis = nowMillis;
         }
@@ -61,13 +61,13 @@ public final class SlotTimeline {
         }
 
         /** Returns the time until which slots on probation keep all others queued; 0 if none does. */
-        public long queueHeldUntil() {
-            return probation.holdsLanesUntil();
+        public long lanesClosedUntil() {
+            return probation.closesLanesUntil();
         }
 
-        /** True while a new task that fails its health check holds the whole update. */
-        public boolean isHeld() {
-            return held;
+        /** True while a new task that fails its health check freezes the whole update. */
+        public boolean isFrozen() {
+            return frozen;
         }
 
         Probation probation() {
@@ -125,15 +125,15 @@ public final class SlotTimeline {
 
     /** True if the new task fails its health check after an early pass, which may also begin after the slot settled. */
     public boolean failsCheck() {
-        return running.isPresent() && HealthHold.isFailing(rules.rollout, progress, running.get());
+        return running.isPresent() && HealthFreeze.isFailing(rules.rollout, progress, running.get());
     }
 
     private SlotPhase runningPhase() {
         if (failsCheck()) {
             return SlotPhase.FAILING_CHECK;
         }
-        if (rules.held && MinHealthy.taskAlongside(rules.state, running.orElseThrow()).isPresent()) {
-            return SlotPhase.HELD;
+        if (rules.frozen && MinHealthy.taskAlongside(rules.state, running.orElseThrow()).isPresent()) {
+            return SlotPhase.FROZEN;
         }
         long takesOverAt = takesOverAt();
         if (takesOverAt <= rules.nowMillis) {
@@ -149,7 +149,7 @@ public final class SlotTimeline {
         if (laneFreeAt() <= rules.nowMillis) {
             return SlotPhase.SETTLED;
         }
-        return laneFreeAt() > delayEndsAt() ? SlotPhase.HOLDING_LANE : SlotPhase.DELAY;
+        return laneFreeAt() > delayEndsAt() ? SlotPhase.PROVING : SlotPhase.DELAY;
     }
 
     /** Returns the time at which the phase ends at the latest, or {@link #UNKNOWN}. */
@@ -157,8 +157,8 @@ public final class SlotTimeline {
         return switch (phase()) {
             case STOPPING -> awaitedStop().orElseThrow().killAtMillis();
             case MIN_HEALTHY, FIRST_BATCH, PROBATION, HEALTHY -> takesOverAt();
-            case DELAY, HOLDING_LANE -> laneFreeAt();
-            case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, FAILING_CHECK, HELD, SETTLED -> UNKNOWN;
+            case DELAY, PROVING -> laneFreeAt();
+            case QUEUED, SCHEDULING, PREPARING, PREPARED, STARTING, FAILING_CHECK, FROZEN, SETTLED -> UNKNOWN;
         };
     }
 
@@ -220,7 +220,7 @@ public final class SlotTimeline {
 
     /** Like {@link #delayEndsAt}, but for a running slot, which also waits for the first batch. */
     public long laneFreeAt() {
-        return Math.max(delayEndsAt(), rules.firstBatch.holdsLaneUntil(progress, newTask));
+        return Math.max(delayEndsAt(), rules.firstBatch.closesLaneUntil(progress, newTask));
     }
 
     /**
@@ -229,11 +229,11 @@ public final class SlotTimeline {
      */
     long inFirstBatchUntil() {
         boolean starting = rules.firstBatch.waitMillis(progress) > 0 && progress.getSettledClockMillis() == 0;
-        return starting ? UNKNOWN : rules.firstBatch.holdsLaneUntil(progress, newTask);
+        return starting ? UNKNOWN : rules.firstBatch.closesLaneUntil(progress, newTask);
     }
 
     /** Estimates how long the first batch's wait lasts after the new task has become healthy; 0 if it does not. */
-    public long expectedHoldMillis() {
+    public long expectedProvingMillis() {
         return Math.max(0, rules.firstBatch.waitMillis(progress) - rules.expectedMinHealthyMillis());
     }
 }

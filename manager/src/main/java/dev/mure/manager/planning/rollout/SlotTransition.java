@@ -1,20 +1,23 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.node.HeldNodes;
+import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgressOrBuilder;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -48,7 +51,7 @@ final class SlotTransition {
                         : oldTasks).add(task);
             }
         }
-        successor = newTasks.stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).findFirst();
+        successor = newTasks.stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).findFirst();
         serving = oldTasks.isEmpty()
                 ? List.of()
                 : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)
@@ -57,7 +60,7 @@ final class SlotTransition {
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : !oldTasks.isEmpty();
         running = desired.stream()
-                .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
+                .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.fillsSlot(state, task));
     }
 
     /** Returns the service's slots that can be updated, sorted by number. */
@@ -114,13 +117,13 @@ final class SlotTransition {
 
     /** True if an eviction or the move of a volume replaces the task with one of the same spec. */
     private static boolean mustLeave(ClusterState state, Task task) {
-        return Eviction.isDue(state, task) || new MoveFence(state).holdsBack(task);
+        return Eviction.isDue(state, task) || new MoveFence(state).blocks(task);
     }
 
     private static List<Task> superfluous(ClusterState state, CurrentSpec target, List<Task> desired,
             boolean rolloutInProgress) {
         Optional<Task> primary = desired.stream()
-                .filter(task -> EffectiveTaskState.holdsSlot(state, task))
+                .filter(task -> EffectiveTaskState.fillsSlot(state, task))
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task)));
         return primary.isEmpty()
@@ -141,14 +144,14 @@ final class SlotTransition {
         if (other.getId().equals(primary.getId())) {
             return false;
         }
-        boolean held = other.getDesired().getState() == TaskState.TASK_STATE_READY;
+        boolean gated = other.getDesired().getState() == TaskState.TASK_STATE_READY;
         boolean isNewer = other.getMeta().getCreatedVersion() > primary.getMeta().getCreatedVersion()
                 || (TaskStates.isRunning(primary) && !TaskStates.isRunning(other) && !target.isUpToDate(primary));
         boolean sameSpec = other.getRevision() == primary.getRevision()
                 || (target.isUpToDate(primary) && target.isUpToDate(other));
         boolean forEviction = sameSpec && mustLeave(state, primary)
                 && (!rolloutInProgress || target.isUpToDate(primary) || TaskStates.isRunning(other));
-        if (!(held || isNewer) || forEviction) {
+        if (!(gated || isNewer) || forEviction) {
             return false;
         }
         return target.isUpToDate(primary) || !target.isUpToDate(other);
@@ -264,8 +267,9 @@ final class SlotTransition {
 
     /** Returns the maximum time until the old tasks get their stop signal. */
     long stopDelayMillis() {
-        boolean stops = !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> HeldStops.isHeld(state, task));
-        return stops ? state.service(slot.id().serviceId()).map(HeldStops::maxStopDelayMillis).orElse(0L) : 0;
+        boolean stops =
+                !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> DeferredStops.isDeferred(state, task));
+        return stops ? state.service(slot.id().serviceId()).map(DeferredStops::maxStopDelayMillis).orElse(0L) : 0;
     }
 
     /** Returns the grace period of the serving tasks; 0 if there are none. */
@@ -301,5 +305,14 @@ final class SlotTransition {
     /** True if no task of the slot is stopping or about to be stopped. */
     private boolean hasNoLeftoverTasks() {
         return superfluous.isEmpty() && slot.hasNoStoppingTasks(state);
+    }
+
+    /**
+     * True if the slot is updated start-first. An old task that is not running does not justify an extra task, and is
+     * stopped as soon as the new one is prepared, which may first need the fallback to stop-first.
+     */
+    boolean isStartFirst(SlotProgressOrBuilder progress) {
+        return dirty && progress.getOrder() == UpdateConfig.Order.START_FIRST
+                && (running || runsAlongside() || successor.flatMap(InPlaceUpdates::stopFirstReason).isPresent());
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.storage.location.RemovalFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
@@ -45,7 +45,7 @@ public final class StopWaits {
      * service on its data. An unschedulable task waits for the outdated tasks of its service, which hold capacity.
      */
     public Optional<TaskStop> awaitedBy(Task task) {
-        if (!EffectiveTaskState.holdsSlot(state, task)) {
+        if (!EffectiveTaskState.fillsSlot(state, task)) {
             return Optional.empty();
         }
         if (EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty()) {
@@ -77,7 +77,7 @@ public final class StopWaits {
     }
 
     /**
-     * Returns the state time at which the task's wait has ended, or ends at the latest; 0 if it was not held back, or is
+     * Returns the state time at which the task's wait has ended, or ends at the latest; 0 if it was not gated, or is
      * not prepared. The old task may have been pruned since.
      */
     public long endMillis(Task task) {
@@ -92,9 +92,9 @@ public final class StopWaits {
         }
         DesiredState desired = task.getDesired();
         if (desired.getStartAfterStopOf().isEmpty()) {
-            boolean wasHeldBack = desired.getVersion() > task.getMeta().getCreatedVersion();
+            boolean wasGated = desired.getVersion() > task.getMeta().getCreatedVersion();
             // A running task no longer has the time at which it was allowed to start.
-            return wasHeldBack && TaskStates.isRunning(task)
+            return wasGated && TaskStates.isRunning(task)
                     ? task.getStatus().getClockMillis()
                     : desired.getClockMillis();
         }

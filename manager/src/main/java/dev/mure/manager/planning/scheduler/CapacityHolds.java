@@ -2,10 +2,10 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.node.PlacementFailure;
 import dev.mure.manager.planning.service.ImportPhases;
-import dev.mure.manager.planning.storage.BindLocator;
-import dev.mure.manager.planning.storage.DataLocator;
-import dev.mure.manager.planning.storage.DataNodes;
-import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.location.BindLocator;
+import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.DataNodes;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.node.PlacementFailure;
-import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.location.MoveUsers;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.SharedSlot;

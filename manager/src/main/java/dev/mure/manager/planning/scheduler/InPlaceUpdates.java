@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
@@ -55,7 +55,7 @@ public final class InPlaceUpdates {
         CurrentSpec current = new CurrentSpec(state, service);
         for (Task old : state.tasksOfService(service.getId())) {
             if (TaskStates.isLive(old) && !current.isUpToDate(old)) {
-                Task next = NewTask.heldBack(() -> "", new SlotId(service.getId(), old.getSlot()),
+                Task next = NewTask.gated(() -> "", new SlotId(service.getId(), old.getSlot()),
                         service.getRevision(), Optional.of(old)).build();
                 Optional<Blocker> blocker = ranking.findStartFirstBlocker(next).filter(found -> !found.stopping());
                 if (blocker.isPresent()) {

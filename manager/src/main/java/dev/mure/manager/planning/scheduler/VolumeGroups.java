@@ -1,11 +1,11 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.storage.BindLocator;
-import dev.mure.manager.planning.storage.DataLocator;
-import dev.mure.manager.planning.storage.LocalVolumes;
-import dev.mure.manager.planning.storage.VolumeClient;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.BindLocator;
+import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
+import dev.mure.manager.planning.storage.location.VolumeClient;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;

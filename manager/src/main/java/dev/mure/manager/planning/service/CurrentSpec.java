@@ -140,6 +140,15 @@ public final class CurrentSpec {
         return hasSameImage(first, other) && equal(first.getTask(), other.getTask());
     }
 
+    /** True if two revisions differ only by a restart, and not also by an image that was pushed again. */
+    public static boolean differByRestart(Revision first, Revision other) {
+        long restarts = other.getTask().getForceUpdate();
+        boolean sameDigest = first.getImageDigest().isEmpty() || other.getImageDigest().isEmpty()
+                || first.getImageDigest().equals(other.getImageDigest());
+        return first.getTask().getForceUpdate() != restarts && sameDigest
+                && equal(first.getTask().toBuilder().setForceUpdate(restarts).build(), other.getTask());
+    }
+
     /**
      * Unless the tag is known to have moved, equal image names mean the same image, whichever digest each engine
      * resolved.

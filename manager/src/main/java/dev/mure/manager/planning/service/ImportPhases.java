@@ -11,13 +11,13 @@ public final class ImportPhases {
     private ImportPhases() {}
 
     /** True while the swarm's tasks may still write to the service's volumes and hold its ports. */
-    public static boolean isHeld(Service service) {
+    public static boolean awaitsCutover(Service service) {
         return service.hasArrival() && service.getArrival().getPhase() == Arrival.Phase.HELD;
     }
 
-    /** True if the task's service is held. */
-    public static boolean isHeld(ClusterState state, Task task) {
-        return state.service(task.getServiceId()).filter(ImportPhases::isHeld).isPresent();
+    /** True if the task's service awaits its cutover. */
+    public static boolean awaitsCutover(ClusterState state, Task task) {
+        return state.service(task.getServiceId()).filter(ImportPhases::awaitsCutover).isPresent();
     }
 
     /** True if the service may run but has not been verified to work yet. */
@@ -26,7 +26,7 @@ public final class ImportPhases {
     }
 
     public static boolean isInProgress(Service service) {
-        return isHeld(service) || isStarted(service);
+        return awaitsCutover(service) || isStarted(service);
     }
 
     /**

@@ -50,6 +50,11 @@ public final class RolloutStates {
         };
     }
 
+    /** True if the update or rollback is in progress or paused. */
+    public static boolean isUnfinished(Rollout rollout) {
+        return isInProgress(rollout) || isPaused(rollout);
+    }
+
     /** True if a failure or the progress deadline has paused the rollout. */
     public static boolean isPausedByFailure(Rollout rollout) {
         return isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE

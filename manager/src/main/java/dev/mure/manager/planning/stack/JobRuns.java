@@ -54,7 +54,7 @@ public final class JobRuns {
      */
     public static boolean isRunning(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)
-                || (EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task)
+                || (EffectiveTaskState.fillsSlot(state, task) && !EffectiveTaskState.isUnassigned(task)
                         && task.getStatus().getError().isEmpty()
                         && !EffectiveTaskState.isWaitingForRegistry(task)
                         && (!task.hasRestart() || EffectiveTaskState.mayBeRunning(state, task))));

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -95,22 +95,22 @@ public final class JobWaits {
     }
 
     private void hold(StackStep job, boolean rollback) {
-        Set<String> held = dependencies(job);
+        Set<String> blocked = dependencies(job);
         boolean stopsJob = job.getProgress() == Progress.WAITING && !job.getNext().getKeepsTasks();
         if (stopsJob && rollback) {
-            held.addAll(dependents(job));
+            blocked.addAll(dependents(job));
         } else if (stopsJob) {
             // The new compose files no longer show whether the old job needs a service that is being pruned.
-            steps.stream().filter(StackStep::getGoes).map(StackStep::getServiceName).forEach(held::add);
+            steps.stream().filter(StackStep::getGoes).map(StackStep::getServiceName).forEach(blocked::add);
         }
         if (stopsJob) {
-            held.add(job.getServiceName());
+            blocked.add(job.getServiceName());
         }
         steps.stream()
                 .filter(step -> step.getProgress() == Progress.WAITING && !step.getNext().getKeepsTasks())
                 .map(StackStep::getServiceName)
                 // A service that does not exist yet can't interrupt anything.
-                .filter(name -> held.contains(name) && (rollback || state.serviceByName(name).isPresent()))
+                .filter(name -> blocked.contains(name) && (rollback || state.serviceByName(name).isPresent()))
                 .forEach(name -> blockingJobs.putIfAbsent(name, job.getServiceName()));
     }
 

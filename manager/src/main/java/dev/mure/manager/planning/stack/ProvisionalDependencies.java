@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.stack;
 
-import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -62,7 +62,7 @@ final class ProvisionalDependencies {
             // Without a deadline, later restarts must not prolong the wait.
             boolean counts = mustPass || runningSince <= dependency.getClockMillis()
                     || task.getMeta().getCreatedVersion() <= deploymentIndex;
-            if (counts && TaskStates.isProvisional(task) && EffectiveTaskState.holdsSlot(state, task)
+            if (counts && TaskStates.isProvisional(task) && EffectiveTaskState.fillsSlot(state, task)
                     && nowMillis < runningSince + MAX_PASSING_MILLIS) {
                 return true;
             }

@@ -1,10 +1,8 @@
 package dev.mure.manager.planning.stack;
 
-import dev.mure.manager.planning.explain.RefusedDomains;
-import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.SlotName;
-import dev.mure.manager.planning.explain.SlowStops;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.network.RefusedDomains;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
@@ -16,7 +14,7 @@ import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.StepStatus.Kind;
-import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.events.TaskFailures;
@@ -28,8 +26,10 @@ import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Domain;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackRollout;
@@ -82,6 +82,22 @@ public final class StepEvaluator {
             statuses.replaceAll((_, status) -> new StepStatus(Kind.FAILED, status.message(), status.failure()));
         }
         return statuses;
+    }
+
+    /** Returns the stack whose deployment fails because the service's update was rolled back or has failed. */
+    public static Optional<NamedObject> stackFailedBy(ClusterState state, Service service, long nowMillis) {
+        for (NamedObject stack : state.objects(NamedObject.KindCase.STACK)) {
+            StackRollout rollout = stack.getStack().getRollout();
+            for (StackStep step : rollout.getStepsList()) {
+                if (rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING
+                        && step.getProgress() == Progress.UNDER_WAY
+                        && step.getServiceName().equals(service.getName())
+                        && new StepEvaluator(state, rollout, nowMillis).statusOf(step).kind() == Kind.FAILED) {
+                    return Optional.of(stack);
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** A service that takes a domain over is healthy only once it serves the domain. */
@@ -173,9 +189,7 @@ public final class StepEvaluator {
             return Optional.of(new StepStatus(Kind.PAUSED, rollout.getMessage()));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            return Optional.of(new StepStatus(Kind.IN_PROGRESS,
-                    new RolloutViews(state, nowMillis).of(service, rollout).getWaitingForList().stream().findFirst()
-                            .orElse("")));
+            return Optional.of(new StepStatus(Kind.IN_PROGRESS, ""));
         }
         return Optional.of(StepStatus.HEALTHY).filter(_ -> rollout.getStartedClockMillis() >= step.getClockMillis());
     }
@@ -225,7 +239,7 @@ public final class StepEvaluator {
     }
 
     private boolean isActive(Task task) {
-        return EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task);
+        return EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task);
     }
 
     private StepStatus statusOfUnfinished(StackStep step, Service service, List<Slot> slots,
@@ -235,10 +249,7 @@ public final class StepEvaluator {
                         .max(Comparator.comparing(StepStatus::kind));
         Task task = unfinishedSlots.getFirst().tasks().getLast();
         StopWaits stopWaits = new StopWaits(state);
-        String problem = stopWaits.of(unfinishedSlots.getFirst(), nowMillis)
-                .filter(_ -> task.getStatus().getError().isEmpty())
-                .map(new SlowStops(state, nowMillis)::describeWait)
-                .orElseGet(() -> new TaskProblem(state).describeOrError(task));
+        String problem = new TaskProblem(state).describeOrError(task);
         StepStatus status = failure.orElseGet(
                 () -> new StepStatus(Kind.IN_PROGRESS,
                         problem.isEmpty() ? "" : SlotName.of(state, task) + ": " + problem));
@@ -246,7 +257,7 @@ public final class StepEvaluator {
         List<Task> waiting = unfinishedSlots.stream().flatMap(slot -> slot.desiredTasks().stream()).toList();
         since = Math.max(since, new MoveFence(state).lastMovingMillis(waiting, nowMillis).orElse(0L));
         for (Task next : waiting) {
-            // Restarts are held back too, but a crash loop is no progress.
+            // Restarts are gated too, but a crash loop is no progress.
             if (!next.hasRestart()) {
                 since = Math.max(since, stopWaits.endMillis(next));
             }

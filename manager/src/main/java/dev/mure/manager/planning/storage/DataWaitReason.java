@@ -1,6 +1,10 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.node.NodeUnavailability;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
@@ -89,7 +93,7 @@ public final class DataWaitReason {
                 .anyMatch(node -> NodeUnavailability.of(node).isEmpty()
                         && dataLocator.meetsConstraints(task, node.getId())
                         && VolumeMoves.findOwnerProblem(state, sourceId, node.getId()).isEmpty()
-                        && BackupNodes.findTransferProblem(node).isEmpty());
+                        && VolumeMoves.findTransferProblem(node).isEmpty());
     }
 
     /** Advises on data that may be gone for good. A backup or an outdated copy loses less than an empty volume. */

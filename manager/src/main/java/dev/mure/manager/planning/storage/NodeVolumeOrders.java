@@ -1,14 +1,17 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.storage.backups.BackupMoves;
+import dev.mure.manager.planning.storage.backups.BackupOrders;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
+import dev.mure.manager.planning.storage.moves.MoveOrders;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.Node;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeOrders;
-import dev.mure.v1.VolumeSource;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -59,12 +62,5 @@ public final class NodeVolumeOrders {
             }
         }
         return nodeIds;
-    }
-
-    /** Returns the address at which other agents read the node's volumes. */
-    static VolumeSource source(ClusterState state, String nodeId) {
-        Node node = state.node(nodeId).orElseGet(Node::getDefaultInstance);
-        return VolumeSource.newBuilder().setNodeId(nodeId).setNodeName(node.getName())
-                .setTrafficAddress(node.getDescription().getTrafficAddress()).build();
     }
 }

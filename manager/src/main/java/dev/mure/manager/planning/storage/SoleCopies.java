@@ -2,6 +2,10 @@ package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.storage.backups.BackupMoves;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.PathCopies;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.storage.backups.BackupOrders;
+import dev.mure.manager.planning.storage.moves.MoveResults;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;

@@ -45,14 +45,14 @@ public final class EffectiveTaskState {
     }
 
     /** True if the task is desired and is not terminated, lost or on a leaving node. */
-    public static boolean holdsSlot(ClusterState state, Task task) {
+    public static boolean fillsSlot(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task)
                 && !isOnLeavingNode(state, task);
     }
 
-    /** True if the task holds its slot and may be running: its desired state is RUNNING and it has a node. */
+    /** True if the task fills its slot and may be running: its desired state is RUNNING and it has a node. */
     public static boolean mayBeRunning(ClusterState state, Task task) {
-        return holdsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+        return fillsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && !isUnassigned(task);
     }
 
@@ -65,9 +65,9 @@ public final class EffectiveTaskState {
                 && state.task(task.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
     }
 
-    /** True if the task holds its slot, but the managers or its agent do not let it start yet. */
+    /** True if the task fills its slot, but the managers or its agent do not let it start yet. */
     public static boolean waitsToStart(ClusterState state, Task task) {
-        return holdsSlot(state, task)
+        return fillsSlot(state, task)
                 && (task.getDesired().getState() == TaskState.TASK_STATE_READY || startsAfterStop(state, task));
     }
 

@@ -51,6 +51,6 @@ public final class BlockingStops {
     private static boolean holdsUpSuccessor(ClusterState state, Task task) {
         return task.hasLeaving() && EffectiveTaskState.isRunning(state, task)
                 && state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
-                        .anyMatch(other -> EffectiveTaskState.holdsSlot(state, other));
+                        .anyMatch(other -> EffectiveTaskState.fillsSlot(state, other));
     }
 }

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Decides which held stops stay held for their service's shutdown delay. The delay counts in state time from the moment
+ * Decides which deferred stops also wait for their service's shutdown delay. The delay counts in state time from the moment
  * the task left the routes, so a new leader continues it. It ends early when no other task of the service is ready:
  * proxies then have no other target, and waiting would only prolong the outage.
  */
@@ -33,7 +33,7 @@ public final class DelayedStops {
      * released.
      */
     public OptionalLong endMillis(Task task) {
-        if (!HeldStops.isHeld(state, task) || EffectiveTaskState.isLost(state, task)
+        if (!DeferredStops.isDeferred(state, task) || EffectiveTaskState.isLost(state, task)
                 || EffectiveTaskState.isOnLeavingNode(state, task)) {
             return OptionalLong.empty();
         }
@@ -51,7 +51,7 @@ public final class DelayedStops {
     }
 
     /**
-     * Returns the settled routes with the delays that are still running. Only tasks that are held now can stay held, so
+     * Returns the settled routes with the delays that are still running. Only tasks that are deferred now can stay deferred, so
      * a release is never revoked.
      */
     public SettledRoutes applyTo(SettledRoutes settled, long nowMillis) {

@@ -83,7 +83,7 @@ public final class DomainReadiness {
 
     private static boolean hasUnfinishedRollout(ClusterState state, Service service) {
         return state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)).isPresent();
+                .filter(RolloutStates::isUnfinished).isPresent();
     }
 
     /** True if the task runs and has accepted a connection at the port, or its agent is too old to tell. */

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Determines which held stops can be released. Every check uses the whole state and the nodes' current
+ * Determines which deferred stops can be released. Every check uses the whole state and the nodes' current
  * acknowledgements, so a new leader only needs those to be reported again; the only memory is the time at which each
  * index was acknowledged. Not thread-safe.
  */
@@ -32,7 +32,7 @@ public final class RouteConvergence {
     private final Deque<Ack> acks = new ArrayDeque<>();
 
     /**
-     * Checks which held stops can be released.
+     * Checks which deferred stops can be released.
      *
      * @param ackedIndex returns the state index of the routes that a node has acknowledged in its current session; 0 if
      *     none
@@ -40,7 +40,7 @@ public final class RouteConvergence {
      */
     public Optional<SettledRoutes> check(ClusterState state, ToLongFunction<Node> ackedIndex, long nowMillis) {
         SettledRoutes settled = new DelayedStops(state).applyTo(settle(state, ackedIndex, nowMillis), nowMillis);
-        return Optional.of(settled).filter(next -> !next.equals(HeldStops.settledRoutes(state)));
+        return Optional.of(settled).filter(next -> !next.equals(DeferredStops.settledRoutes(state)));
     }
 
     /**
@@ -52,26 +52,26 @@ public final class RouteConvergence {
     }
 
     private SettledRoutes settle(ClusterState state, ToLongFunction<Node> ackedIndex, long nowMillis) {
-        List<Task> held = HeldStops.awaitingRoutes(state);
-        if (held.isEmpty()) {
+        List<Task> deferred = DeferredStops.awaitingRoutes(state);
+        if (deferred.isEmpty()) {
             acks.clear();
-            return HeldStops.settledRoutes(state);
+            return DeferredStops.settledRoutes(state);
         }
         List<Node> nodes = state.nodes().stream().filter(TaskStates::isProxying).toList();
         long ackedByAll = nodes.stream().mapToLong(ackedIndex).min().orElse(state.index());
         long stableIndex = Math.min(ackedByAll, advanceStableIndex(ackedByAll, nowMillis));
-        SettledRoutes previous = HeldStops.settledRoutes(state);
+        SettledRoutes previous = DeferredStops.settledRoutes(state);
         long index = previous.getIndex();
-        long oldestHeldVersion = Long.MAX_VALUE;
-        long oldestHeldSince = nowMillis;
-        for (Task task : held) {
+        long oldestDeferredVersion = Long.MAX_VALUE;
+        long oldestDeferredSince = nowMillis;
+        for (Task task : deferred) {
             long version = task.getLeaving().getVersion();
             long since = task.getLeaving().getClockMillis();
             if (version <= stableIndex || hasTimedOut(task.getLeaving(), nodes, ackedIndex, nowMillis)) {
                 index = Math.max(index, version);
-            } else if (version < oldestHeldVersion) {
-                oldestHeldVersion = version;
-                oldestHeldSince = since;
+            } else if (version < oldestDeferredVersion) {
+                oldestDeferredVersion = version;
+                oldestDeferredSince = since;
             }
         }
         SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index)
@@ -79,8 +79,8 @@ public final class RouteConvergence {
                         ? previous.getTimedOutNodeIdsList()
                         : nodesBehind(index, nodes, ackedIndex));
         // In a large cluster, the routes may not even have been sent after a second.
-        if (nowMillis - oldestHeldSince >= Math.max(SLOW_ACK_MILLIS, 2 * RouteUrgency.maxDelayMillis(state))) {
-            settled.addAllAwaitedNodeIds(nodesBehind(oldestHeldVersion, nodes, ackedIndex));
+        if (nowMillis - oldestDeferredSince >= Math.max(SLOW_ACK_MILLIS, 2 * RouteUrgency.maxDelayMillis(state))) {
+            settled.addAllAwaitedNodeIds(nodesBehind(oldestDeferredVersion, nodes, ackedIndex));
         }
         return settled.build();
     }
@@ -92,8 +92,8 @@ public final class RouteConvergence {
 
     private static boolean hasTimedOut(Leaving leaving, List<Node> nodes, ToLongFunction<Node> ackedIndex,
             long nowMillis) {
-        long heldMillis = nowMillis - leaving.getClockMillis();
-        if (heldMillis < HeldStops.MAX_HOLD_MILLIS) {
+        long deferredMillis = nowMillis - leaving.getClockMillis();
+        if (deferredMillis < DeferredStops.MAX_DEFERRAL_MILLIS) {
             return false;
         }
         for (Node node : nodes) {
@@ -101,7 +101,7 @@ public final class RouteConvergence {
             boolean wasAway = node.getSession().getLostClockMillis() > 0
                     || node.getSession().getOpenedClockMillis() > leaving.getClockMillis();
             if (wasAway && ackedIndex.applyAsLong(node) < leaving.getVersion()) {
-                return heldMillis >= HeldStops.MAX_RECONNECT_HOLD_MILLIS;
+                return deferredMillis >= DeferredStops.MAX_RECONNECT_DEFERRAL_MILLIS;
             }
         }
         return true;

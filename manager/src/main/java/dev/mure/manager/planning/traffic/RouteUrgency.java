@@ -23,7 +23,7 @@ public enum RouteUrgency {
 
     /** No target has changed. */
     NONE,
-    /** Tasks have become targets, or their stops are held and more will follow. The old targets serve meanwhile. */
+    /** Tasks have become targets, or their stops are deferred and more will follow. The old targets serve meanwhile. */
     DEFERRED,
     /** The changes cannot wait. */
     IMMEDIATE;
@@ -64,26 +64,26 @@ public enum RouteUrgency {
         List<String> taskIds = new ArrayList<>(delta.tasks());
         taskIds.addAll(delta.removedTasks().keySet());
         int additions = 0;
-        int heldStops = 0;
+        int deferredStops = 0;
         for (String id : taskIds) {
             Task old = sent.task(id).orElseGet(Task::getDefaultInstance);
             Task task = state.task(id).orElseGet(Task::getDefaultInstance);
             if (!task.getServiceId().equals(serviceId) && !old.getServiceId().equals(serviceId)) {
                 continue;
             }
-            if (HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > sent.index()) {
-                heldStops++;
+            if (DeferredStops.isDeferred(state, task) && task.getLeaving().getVersion() > sent.index()) {
+                deferredStops++;
             } else if ((isRoutable(sent, old) && !isRoutable(state, task)) || needsItsName(old, task)) {
                 return IMMEDIATE;
             } else if (isRoutable(state, task) && !isRoutable(sent, old)) {
                 additions++;
             }
         }
-        if ((additions + heldStops) * TARGETS_PER_CHANGE > route.getTargetsCount()) {
+        if ((additions + deferredStops) * TARGETS_PER_CHANGE > route.getTargetsCount()) {
             return IMMEDIATE;
         }
-        if (heldStops > 0) {
-            return heldStops < rollout.map(current -> waveSize(state, current)).orElse(0) ? DEFERRED : IMMEDIATE;
+        if (deferredStops > 0) {
+            return deferredStops < rollout.map(current -> waveSize(state, current)).orElse(0) ? DEFERRED : IMMEDIATE;
         }
         return additions > 0 ? DEFERRED : NONE;
     }

@@ -53,8 +53,8 @@ public final class ServiceRoutes {
                 .setStack(StackLabel.stackOf(
                         service.hasOneOff() ? service.getOneOff().getServiceLabelsList() : service.getLabelsList())
                         .orElse(""))
-                // While an import is held, the swarm still serves these ports.
-                .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
+                // Until the cutover of an import, the swarm still serves these ports.
+                .addAllPorts(ImportPhases.awaitsCutover(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllDomains(ServiceDomain.servedBy(state, service))
                 .addAllNetworks(networks);
         TaskTargets targets = new TaskTargets(state, service);

@@ -35,9 +35,9 @@ public final class TaskDrains {
                 : Durations.toMillis(START_FIRST_PERIOD);
     }
 
-    /** False while the stop is held, so that the agent gets the period and the stop in one message. */
+    /** False while the stop is deferred, so that the agent gets the period and the stop in one message. */
     public static boolean hasStartFirstDefault(ClusterState state, Task task) {
-        if (!task.hasLeaving() || !TaskStates.isRunning(task) || HeldStops.isHeld(state, task)
+        if (!task.hasLeaving() || !TaskStates.isRunning(task) || DeferredStops.isDeferred(state, task)
                 || state.service(task.getServiceId()).filter(service -> !hasOwnPeriod(service)).isEmpty()
                 || isRolledBack(state, task)) {
             return false;

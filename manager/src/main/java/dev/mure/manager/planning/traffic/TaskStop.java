@@ -18,6 +18,7 @@ import java.util.Optional;
  */
 public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
 
+    private static final long OVERDUE_MARGIN_MILLIS = 10_000;
     public static final long DEFAULT_GRACE_MILLIS = 10_000;
 
     /** Returns empty unless the task has been started and is stopping, on a node that is not down. */
@@ -45,7 +46,7 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
     }
 
     public static long maxMillis(ClusterState state, String serviceId, long revisionNumber) {
-        return state.service(serviceId).map(HeldStops::maxStopDelayMillis).orElse(0L)
+        return state.service(serviceId).map(DeferredStops::maxStopDelayMillis).orElse(0L)
                 + graceMillis(state, serviceId, revisionNumber);
     }
 
@@ -64,5 +65,10 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
     /** True if the stop has taken longer than ordinary stops do, but is not overdue. */
     public boolean isSlow(long nowMillis) {
         return nowMillis >= sinceMillis + DEFAULT_GRACE_MILLIS && nowMillis < killAtMillis;
+    }
+
+    /** Returns the time after which a task of the revision that was asked to stop is overdue. */
+    public static long overdueMillis(ClusterState state, String serviceId, long revision) {
+        return maxMillis(state, serviceId, revision) + OVERDUE_MARGIN_MILLIS;
     }
 }

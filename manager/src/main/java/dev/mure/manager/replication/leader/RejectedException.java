@@ -1,5 +1,8 @@
 package dev.mure.manager.replication.leader;
 
+import dev.mure.v1.Denial;
+import java.util.Optional;
+
 /** Thrown when a request cannot be granted and the caller has to correct it. Nothing has changed. */
 public final class RejectedException extends Exception {
 
@@ -26,6 +29,7 @@ public final class RejectedException extends Exception {
     }
 
     private final Kind kind;
+    private final transient Optional<Denial> denial;
 
     /**
      * Creates a rejection.
@@ -35,11 +39,25 @@ public final class RejectedException extends Exception {
     public RejectedException(Kind kind, String message) {
         super(message);
         this.kind = kind;
+        this.denial = Optional.empty();
+    }
+
+    /** Creates the rejection of fields that the caller's role may not set. */
+    public RejectedException(Denial denial) {
+        super(denial.getSubject() + String.join(", ", denial.getFieldsList()) + denial.getReason());
+        this.kind = Kind.DENIED;
+        this.denial = Optional.of(denial);
+    }
+
+    public Optional<Denial> denial() {
+        return denial;
     }
 
     /** Returns this rejection with its message prefixed by the affected part of a multi-part request. */
     public RejectedException withPrefix(String part) {
-        return new RejectedException(kind, part + ": " + getMessage());
+        return denial.map(
+                parts -> new RejectedException(parts.toBuilder().setSubject(part + ": " + parts.getSubject()).build()))
+                .orElseGet(() -> new RejectedException(kind, part + ": " + getMessage()));
     }
 
     /** True if the rejection is a verdict on the request, rather than a failure to reach one. */

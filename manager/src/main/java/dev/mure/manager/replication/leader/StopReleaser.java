@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.leader;
 
-import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.SettledRoutes;
@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Releases held stops once no node proxies connections to the tasks any more and their shutdown delay has elapsed. This
+ * Releases deferred stops once no node proxies connections to the tasks any more and their shutdown delay has elapsed. This
  * is not a planner, because only the leader process receives the nodes' acknowledgements.
  */
 public final class StopReleaser extends LeaderTask {
@@ -32,7 +32,7 @@ public final class StopReleaser extends LeaderTask {
     protected void poll() throws InterruptedException {
         ClusterState current = state();
         Optional<SettledRoutes> settled = convergence.check(current, acks::ackedIndex, nowMillis());
-        if (!HeldStops.needsRelease(current)) {
+        if (!DeferredStops.needsRelease(current)) {
             awaitNewerThan(current);
         }
         if (settled.isEmpty()) {
@@ -45,7 +45,7 @@ public final class StopReleaser extends LeaderTask {
             return;
         }
         if (settled.get().getTimedOutNodeIdsCount() > 0
-                && settled.get().getIndex() > HeldStops.settledRoutes(current).getIndex()) {
+                && settled.get().getIndex() > DeferredStops.settledRoutes(current).getIndex()) {
             log.warn("Task stops released although nodes may still forward connections to them: {}",
                     String.join(", ", settled.get().getTimedOutNodeIdsList()));
         }

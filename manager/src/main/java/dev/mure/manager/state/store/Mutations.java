@@ -159,7 +159,7 @@ final class Mutations {
     private boolean openSession(OpenSession open) {
         return updateNode(open.getNodeId(), node -> node.setDescription(open.getDescription())
                 .setState(NodeState.NODE_STATE_READY)
-                .clearMessage()
+                .clearMessage().clearHeld().clearDownSince()
                 .setSession(Session.newBuilder()
                         .setId(open.getSessionId())
                         .setManagerId(open.getManagerId())
@@ -180,7 +180,12 @@ final class Mutations {
     }
 
     private boolean setNodeState(SetNodeState set) {
-        return updateNode(set.getNodeId(), node -> node.setState(set.getState()).setMessage(set.getMessage()));
+        return updateNode(set.getNodeId(), node -> {
+            node.setState(set.getState()).setMessage(set.getMessage()).setHeld(set.getHeld()).clearDownSince();
+            if (set.hasDownSince()) {
+                node.setDownSince(set.getDownSince());
+            }
+        });
     }
 
     private boolean setMeshNumber(SetMeshNumber set) {

@@ -284,6 +284,18 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
+    void aRestartIsMarkedAndItsRollbackOffersThePreviousRelease() {
+        applyScenario(web.update("v2").settleFor(60_000).update(task -> task.setForceUpdate(1)).settleFor(60_000));
+
+        assertThat(
+                control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").build()).getRevisionsList())
+                .map(RevisionView::getRestart).containsExactly(true, false, false);
+        assertThat(control.planRollout(PlanRolloutRequest.newBuilder()
+                .setRollback(RollbackServiceRequest.newBuilder().setService("web")).build()))
+                .returns(2L, PlanUpdateResponse::getRevision).returns(1L, PlanUpdateResponse::getPreviousRelease);
+    }
+
+    @Test
     void rejectsAPlanWhoseActionWouldBeRejected() {
         applyScenario(web);
         assertRejected(() -> plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance())),

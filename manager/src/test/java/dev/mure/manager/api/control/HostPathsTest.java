@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.SpecSamples;
-import dev.mure.manager.planning.storage.BindLocator;
+import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CheckHostPathsRequest;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.CreateServiceRequest;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.api.control.node.UpdateNode;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.node.RefusedAgents;
 import dev.mure.v1.AgentRefused;
 import dev.mure.v1.AgentResponse;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.storage.PredecessorNodes;
+import dev.mure.manager.planning.storage.location.PredecessorNodes;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.store.TaskStates;

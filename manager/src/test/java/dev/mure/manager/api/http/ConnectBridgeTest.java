@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.Denial;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.Task;
@@ -13,6 +14,7 @@ import dev.mure.v1.WatchServiceRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -253,7 +255,9 @@ class ConnectBridgeTest extends HttpServerFixture {
                             .toByteArray();
             RawHttp.FullResponse denied = reader.post("/mure.v1.Control/CreateService", "application/proto", create);
             assertThat(denied.status()).isEqualTo(403);
-            assertThat(denied.text()).contains("CreateService is not allowed for read-only operator bob");
+            assertThat(denied.text()).contains("CreateService is not allowed for read-only operator bob",
+                    Base64.getEncoder().withoutPadding().encodeToString(Denial.newBuilder()
+                            .setReason(" is not allowed for read-only operator bob").build().toByteArray()));
             for (String privilegedMethod : List.of("GetJoinToken", "IssueClientCertificate")) {
                 assertThat(reader.post("/mure.v1.Control/" + privilegedMethod, "application/json", utf8("{}")).status())
                         .isEqualTo(403);

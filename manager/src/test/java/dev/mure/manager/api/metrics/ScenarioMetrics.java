@@ -2,7 +2,7 @@ package dev.mure.manager.api.metrics;
 
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;

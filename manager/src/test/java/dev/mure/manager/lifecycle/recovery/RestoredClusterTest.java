@@ -10,7 +10,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.features.Feature;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.ImageScenario;
 import dev.mure.manager.planning.node.RefusedAgents;

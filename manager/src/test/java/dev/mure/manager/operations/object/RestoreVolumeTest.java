@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Placement;

@@ -8,11 +8,11 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.location.VolumeDeletions;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.CreateRunRequest;
 import dev.mure.v1.FailureKind;
@@ -195,6 +195,29 @@ class VolumeMoveTest {
     void aDrainWaitsForTheMove() throws Exception {
         cluster.moveTo("n2").web.availability("n1", Node.Availability.DRAIN).settleFor(1_000);
         assertThat(cluster.started()).isEqualTo("n1");
+    }
+
+    @Test
+    void aDrainKeepsATaskWhoseSuccessorIsBehindTheFence() throws Exception {
+        web.availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE);
+        web.commit(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("cache").setNumber(1)
+                .setTask(MoveScenario.mount(TaskSpec.newBuilder(), "data")
+                        .setPlacement(Placement.newBuilder().setVolumesElsewhere(true)))),
+                Mutation.newBuilder().setPutService(Service.newBuilder().setId("cache").setName("cache").setRevision(1)
+                        .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))))
+                .settle();
+        Task old = web.state().tasksOfService("cache").getFirst();
+        web.availability("n1", Node.Availability.ACTIVE).availability("n3", Node.Availability.DRAIN)
+                .availability("n2", Node.Availability.ACTIVE);
+        cluster.request(MoveVolumeRequest.newBuilder().setFrom("n1").setNode("n2")).report(VolumeResult.newBuilder());
+        assertThat(VolumeMoves.isFenced(cluster.move())).isTrue();
+
+        cluster.runUntil(Phase.SWITCHED).web.settle();
+
+        assertThat(cluster.started()).isEqualTo("n3");
+        cluster.runUntil(Phase.COMPLETED).web.settleFor(12_000);
+        assertThat(web.state().task(old.getId()).filter(TaskStates::isRunning)).isEmpty();
+        assertThat(web.state().tasksOfService("cache")).filteredOn(TaskStates::isRunning).hasSize(1);
     }
 
     @Test

@@ -14,7 +14,7 @@ import dev.mure.manager.operations.object.RestoreVolume;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.operations.object.VerifyVolumeBackups;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.spec.BackupPolicies;

@@ -13,6 +13,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Denial;
 import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
@@ -95,6 +96,8 @@ abstract class DeployerFixture {
     void assertDenied(String image, UnaryOperator<ServiceSpec.Builder> change, String field) {
         shop.service("web", image, change);
         assertDenied(this::deployFromCi, "service shop_web: " + field, ONCE);
+        assertThatThrownBy(this::deployFromCi).isInstanceOfSatisfying(RejectedException.class,
+                rejection -> assertThat(rejection.denial()).map(Denial::getSubject).contains("service shop_web: "));
     }
 
     static UnaryOperator<ServiceSpec.Builder> container(Consumer<ContainerSpec.Builder> change) {

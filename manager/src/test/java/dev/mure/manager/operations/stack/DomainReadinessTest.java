@@ -6,7 +6,7 @@ import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.traffic.DomainReadiness;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.operations.stack.TrafficScenario.Release;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Explanation;

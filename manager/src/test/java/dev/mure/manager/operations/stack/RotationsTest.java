@@ -9,7 +9,7 @@ import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.TaskStates;

@@ -11,7 +11,7 @@ import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -395,7 +395,7 @@ class ScheduledJobTest {
 
         update(scheduled(HOURLY));
         pass(40);
-        assertThat(tasks()).singleElement().matches(task -> EffectiveTaskState.holdsSlot(stack.state(), task));
+        assertThat(tasks()).singleElement().matches(task -> EffectiveTaskState.fillsSlot(stack.state(), task));
         stack.completeJob("backup");
 
         assertThat(results()).containsExactly("SUCCEEDED", "RUNNING");

@@ -11,8 +11,8 @@ import com.google.protobuf.util.Durations;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.TaskStates;
@@ -333,7 +333,8 @@ class SlowStopsTest {
         shop.remove();
         shop.advance(1).deploy();
         pass(25);
-        assertThat(shop.view().getServices(0).getMessage()).contains(old.getId(), "killed in");
+        assertThat(shop.view().getServices(0).getMessage())
+                .isEqualTo("waits for the old shop_worker.1 to stop: 4m59s left at most");
         shop.cluster.observe(old, TaskState.TASK_STATE_SHUTDOWN);
         shop.reconcile();
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
@@ -356,7 +357,7 @@ class SlowStopsTest {
     // ---- what the user sees
 
     @Test
-    void theViewsNameTheTaskAndWhenItIsKilled() throws Exception {
+    void onlyTheExplanationNamesTheTaskAndItsKill() throws Exception {
         worker("busy:1", 1).deploySuccessfully();
         update("busy:2");
         assertThat(notes()).as("an ordinary stop").isEmpty();
@@ -365,7 +366,7 @@ class SlowStopsTest {
         RolloutView view =
                 new RolloutViews(shop.state(), shop.cluster.now()).of(shop.storedService("worker"), rollout());
         assertThat(view.getWaitingForList()).containsExactly(
-                "shop_worker.1 waits for " + task + " to stop on n1; it is killed in 20m0s at the latest");
+                "shop_worker.1 waits for the old task to stop: 20m0s left at most");
         assertThat(view.hasEstimate()).isFalse();
         assertThat(explanations().of(tasks().getLast())).isEqualTo(explanations().all());
         assertThat(explanations().all()).singleElement().satisfies(note -> {

@@ -525,4 +525,17 @@ class StackHistoryTest extends DeployerFixture {
         assertDenied(() -> shop.decide(new RollBackStack("shop", 1, shop::nextId, "deployer ci", Optional.of(SCOPE))),
                 "depends_on", ONCE);
     }
+
+    @Test
+    void aFailedDeploymentKeepsItsImagesAndItsCause() throws RejectedException {
+        shop.service("db", "db:1").deploySuccessfully();
+        shop.service("web", "crash:2").deploy();
+        shop.runToEnd();
+        String cause = shop.view().getMessage();
+        deploy(3);
+
+        assertThat(cause).startsWith("shop_web.1 on ");
+        assertThat(views()).map(view -> view.getDeployment().getImagesList() + view.getDeployment().getError())
+                .containsExactly("[]", "[crash:2]" + cause, "[]");
+    }
 }

@@ -5,7 +5,7 @@ import static dev.mure.manager.operations.stack.StackScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.notifications.NotifiedScenario;

@@ -313,7 +313,7 @@ final class StackScenario {
         return state().tasksOfService(service.getId())
                 .stream()
                 .filter(task -> EffectiveTaskState.isRunning(state(), task)
-                        && EffectiveTaskState.holdsSlot(state(), task))
+                        && EffectiveTaskState.fillsSlot(state(), task))
                 .map(task -> state().revision(service.getId(), task.getRevision()).orElseThrow().getTask()
                         .getContainer().getImage())
                 .collect(Collectors.joining(","));

@@ -11,6 +11,7 @@ import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ConfigReference;
+import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackSpec;
@@ -88,6 +89,8 @@ class StackSharedFilesTest {
 
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.view().getFailedService()).isEqualTo("shop_user");
+        assertThat(shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getHistoryList().getLast()
+                .getError()).isEqualTo("a service outside the stack failed");
         assertThat(List.of(configContents("web"), configContents("user"))).containsOnly(List.of("one"));
     }
 

@@ -7,7 +7,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.stack.TrafficScenario.Release;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ControlRolloutRequest;

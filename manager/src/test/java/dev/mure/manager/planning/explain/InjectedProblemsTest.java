@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.v1.ClosedPort;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;

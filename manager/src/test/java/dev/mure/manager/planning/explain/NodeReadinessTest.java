@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.client.outcome.ProblemRule;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;

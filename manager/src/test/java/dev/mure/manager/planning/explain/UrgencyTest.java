@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.Action;
 import dev.mure.v1.Explanation;

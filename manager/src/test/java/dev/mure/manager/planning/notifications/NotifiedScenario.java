@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.notifications;
 
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;

@@ -6,7 +6,7 @@ import dev.mure.client.outcome.ProblemRule;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.forecast.NodeForecast;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;

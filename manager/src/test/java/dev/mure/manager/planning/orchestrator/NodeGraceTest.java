@@ -6,7 +6,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;

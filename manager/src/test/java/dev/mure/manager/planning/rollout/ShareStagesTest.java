@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.RolloutTimelines;
-import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.progress.RolloutTimelines;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.v1.CourseSlot;

@@ -41,7 +41,7 @@ class SlotTimelineTest {
     @Test
     void theWaitThatEndsLastNamesThePhase() {
         web.updatePolicy(update -> update.setDelay(Durations.fromSeconds(2))).update("v2").settle();
-        assertThat(phase(1)).isEqualTo("HOLDING_LANE for 5000 ms");
+        assertThat(phase(1)).isEqualTo("PROVING for 5000 ms");
         web.advance(5_000).settle();
         assertThat(phase(2)).isEqualTo("DELAY for 2000 ms");
     }

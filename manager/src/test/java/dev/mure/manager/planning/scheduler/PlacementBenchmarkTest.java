@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
@@ -153,7 +153,7 @@ class PlacementBenchmarkTest {
 
     private static Mutation replacement(ClusterState state, int slot) {
         return Mutation.newBuilder()
-                .setCreateTask(NewTask.heldBack(() -> "next" + slot, new SlotId("web", slot), 1,
+                .setCreateTask(NewTask.gated(() -> "next" + slot, new SlotId("web", slot), 1,
                         Optional.of(state.tasksOfSlot("web", slot).getFirst())))
                 .build();
     }

@@ -139,7 +139,7 @@ class PlacementHistoryTest {
         return node.getAvailability() == Availability.ACTIVE
                 && (!constrained || isInZoneA(node))
                 && portsFree
-                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isHeldBack) <= 4 * CPU
+                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isGated) <= 4 * CPU
                 && (constrained || !isNewReplica || !isAwaited(state, node));
     }
 
@@ -156,7 +156,7 @@ class PlacementHistoryTest {
     }
 
     private static boolean takesOver(Task task, Task other) {
-        return isSameSlot(task, other) && !isStartFirst(task) && (isHeldBack(task) || isHeldBack(other));
+        return isSameSlot(task, other) && !isStartFirst(task) && (isGated(task) || isGated(other));
     }
 
     /**
@@ -216,7 +216,7 @@ class PlacementHistoryTest {
     }
 
     /** True if the task does not start until the others of its slot have terminated. */
-    private static boolean isHeldBack(Task task) {
+    private static boolean isGated(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 
@@ -225,7 +225,7 @@ class PlacementHistoryTest {
      * test, none did.
      */
     private static boolean neverRan(Task task) {
-        return isHeldBack(task) || (!TaskStates.isDesired(task)
+        return isGated(task) || (!TaskStates.isDesired(task)
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING));
     }
 }

@@ -2,12 +2,12 @@ package dev.mure.manager.planning.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
-import dev.mure.manager.planning.node.OutageMessage;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
@@ -42,7 +42,6 @@ import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig.Order;
 import dev.mure.v1.VolumeData;
 import dev.mure.v1.VolumeHolder;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -146,7 +145,7 @@ final class PlacementScenario {
                                 SetNodeState.newBuilder()
                                         .setNodeId(node)
                                         .setState(NodeState.NODE_STATE_DOWN)
-                                        .setMessage(OutageMessage.format(Instant.EPOCH, 5_000))));
+                                        .setDownSince(Timestamps.EPOCH)));
     }
 
     // ---- nodes
@@ -219,7 +218,7 @@ final class PlacementScenario {
         return commit(Mutation.newBuilder().setCreateTask(runningTask(service, slot).setOnlyNodeId(onlyNode)));
     }
 
-    /** Creates a held-back task of the current revision as the successor of the slot's newest task. */
+    /** Creates a gated task of the current revision as the successor of the slot's newest task. */
     PlacementScenario successor(String service, int slot) {
         return successors(service, slot);
     }
@@ -228,7 +227,7 @@ final class PlacementScenario {
         return commit(Arrays.stream(slots).mapToObj(slot -> {
             Task predecessor = state.tasksOfSlot(service, slot).getLast();
             return Mutation.newBuilder()
-                    .setCreateTask(NewTask.heldBack(() -> nextId(service, slot), new SlotId(service, slot),
+                    .setCreateTask(NewTask.gated(() -> nextId(service, slot), new SlotId(service, slot),
                             revision(service), Optional.of(predecessor)));
         }).toArray(Mutation.Builder[]::new));
     }

@@ -6,8 +6,8 @@ import com.google.protobuf.util.Durations;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -102,7 +102,7 @@ class DelayedStopsTest {
         assertThat(secondsServed(web)).isEqualTo(seconds);
         web.settleFor(120_000);
         assertThat(leavingTasks(web)).isEmpty();
-        assertThat(HeldStops.needsRelease(web.state())).isFalse();
+        assertThat(DeferredStops.needsRelease(web.state())).isFalse();
     }
 
     @Test
@@ -168,17 +168,17 @@ class DelayedStopsTest {
     void aReleasedStopIsNotHeldAgain() {
         Scenario web = web(2).scale(1).settleFor(1_000);
         Task task = leavingTasks(web).getFirst();
-        SettledRoutes stale = HeldStops.settledRoutes(web.state());
+        SettledRoutes stale = DeferredStops.settledRoutes(web.state());
         web.advance(19_000).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
-        assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
+        assertThat(DeferredStops.isDeferred(web.state(), task)).isFalse();
         setDelay(web, 600).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
-        assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
+        assertThat(DeferredStops.isDeferred(web.state(), task)).isFalse();
     }
 
     @Test
     void theDefaultChangesNeitherTheSpecNorTheFeatureLevel() {
         Scenario web = web(2).scale(1).settleFor(1_000);
-        SettledRoutes settled = HeldStops.settledRoutes(web.state());
+        SettledRoutes settled = DeferredStops.settledRoutes(web.state());
         assertThat(settled.getDelayedList()).hasSize(1);
         assertThat(NewFields.of(settled)).isEqualTo(NewFields.NONE);
         assertThat(web.service().getEndpoint().hasShutdownDelay()).isFalse();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.FakeState;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
@@ -79,7 +79,7 @@ class RouteConvergenceTest {
                 node -> ackedIndexes.getOrDefault(node.getId(), 0L), state.nowMillis());
         settled.ifPresent(next -> state.apply(Mutation.newBuilder().setSettleRoutes(next).build()));
         ClusterState current = state.current();
-        return HeldStops.effectiveDesiredState(current, current.task(task).orElseThrow()).getState();
+        return DeferredStops.effectiveDesiredState(current, current.task(task).orElseThrow()).getState();
     }
 
     private void advance(long millis) {
@@ -87,7 +87,7 @@ class RouteConvergenceTest {
     }
 
     private List<String> awaitedNodes() {
-        return HeldStops.settledRoutes(state.current()).getAwaitedNodeIdsList();
+        return DeferredStops.settledRoutes(state.current()).getAwaitedNodeIdsList();
     }
 
     @Test
@@ -105,7 +105,7 @@ class RouteConvergenceTest {
 
         long index = state.current().index();
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(state.current().index()).as("no held stops, so no writes").isEqualTo(index);
+        assertThat(state.current().index()).as("no deferred stops, so no writes").isEqualTo(index);
         desire("t1", TaskState.TASK_STATE_REMOVE);
         assertThat(effectiveDesiredState("t1")).as("a released stop is not revoked")
                 .isEqualTo(TaskState.TASK_STATE_REMOVE);
@@ -125,7 +125,7 @@ class RouteConvergenceTest {
         assertThat(effectiveDesiredState("t1")).as("to a new leader as well").isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(state.current().index()).isEqualTo(index);
         long secondStopIndex = stop("t2");
-        advance(HeldStops.MAX_HOLD_MILLIS - 2_000);
+        advance(DeferredStops.MAX_DEFERRAL_MILLIS - 2_000);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(awaitedNodes()).containsExactly("n1", "n2");
@@ -140,10 +140,10 @@ class RouteConvergenceTest {
     @Test
     void reportsThatATaskWithADrainPeriodIsDraining() {
         Service web = state.current().service("web").orElseThrow();
-        long defaultMillis = HeldStops.maxStopDelayMillis(web);
+        long defaultMillis = DeferredStops.maxStopDelayMillis(web);
         web = web.toBuilder().setEndpoint(web.getEndpoint().toBuilder().setDrainPeriod(Durations.fromSeconds(90)))
                 .build();
-        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(defaultMillis - 5_000 + 90_000);
+        assertThat(DeferredStops.maxStopDelayMillis(web)).isEqualTo(defaultMillis - 5_000 + 90_000);
         state.apply(Mutation.newBuilder().setPutService(web).build());
         assertThat(problem("t1")).isEmpty();
         long stopIndex = stop("t1");
@@ -153,7 +153,7 @@ class RouteConvergenceTest {
         advance(RouteConvergence.GRACE_MILLIS);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(problem("t1")).isEqualTo("stops when its connections have closed, or its drain period has ended");
-        advance(90_000 + HeldStops.MAX_HOLD_MILLIS);
+        advance(90_000 + DeferredStops.MAX_DEFERRAL_MILLIS);
         long _ = stop("t2");
         assertThat(problem("t1")).as("it got its stop signal").isEmpty();
     }
@@ -171,7 +171,7 @@ class RouteConvergenceTest {
         advance(1);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(timedOutNodes()).containsExactly("n2");
-        assertThat(HeldStops.maxStopDelayMillis(state.current().service("web").orElseThrow()))
+        assertThat(DeferredStops.maxStopDelayMillis(state.current().service("web").orElseThrow()))
                 .as("the hold, the start-first drain and the accept queue").isEqualTo(15_000 + 5_000 + 3_000);
     }
 
@@ -193,7 +193,7 @@ class RouteConvergenceTest {
     void aSessionThatClosesAfterItsAcknowledgementDoesNotProlongTheHold() {
         ackedIndexes.put("n2", stop("t1"));
         closeSession("n2");
-        advance(HeldStops.MAX_HOLD_MILLIS);
+        advance(DeferredStops.MAX_DEFERRAL_MILLIS);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(timedOutNodes()).containsExactly("n1");
     }
@@ -201,7 +201,7 @@ class RouteConvergenceTest {
     @Test
     void aHoldThatTimesOutCausesOneEvent() {
         ackedIndexes.put("n1", stop("t1"));
-        advance(HeldStops.MAX_HOLD_MILLIS);
+        advance(DeferredStops.MAX_DEFERRAL_MILLIS);
         assertThat(eventsOfNextCheck()).singleElement().satisfies(event -> {
             assertThat(event.getId()).isEqualTo("n2");
             assertThat(event.getAttributesList()).extracting(Label::getValue).contains("timed-out");
@@ -228,7 +228,7 @@ class RouteConvergenceTest {
     }
 
     private List<String> timedOutNodes() {
-        return HeldStops.settledRoutes(state.current()).getTimedOutNodeIdsList();
+        return DeferredStops.settledRoutes(state.current()).getTimedOutNodeIdsList();
     }
 
     @Test
@@ -247,6 +247,6 @@ class RouteConvergenceTest {
         assertThat(effectiveDesiredState("t4")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         stop("t3");
         assertThat(effectiveDesiredState("t3")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(HeldStops.settledRoutes(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
+        assertThat(DeferredStops.settledRoutes(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
     }
 }

@@ -13,6 +13,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainedFailure;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.SetNodeState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -76,7 +77,7 @@ class ContainedPlanningTest {
     void skipsAPlannerThatPreventsAFixedPoint() {
         Planner restless = (_, _, _) -> {
             Plan.Builder plan = new Plan.Builder();
-            plan.setNodeState("n2", NodeState.NODE_STATE_READY, "");
+            plan.setNodeState(SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_READY));
             return plan.build();
         };
         ContainedPlanning planning = planning(skippable("buggy", restless), skippable("sound", numbering("n1", 1)));

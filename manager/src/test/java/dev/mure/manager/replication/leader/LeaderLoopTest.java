@@ -25,6 +25,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.RequestRecord;
+import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Transaction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -486,7 +487,8 @@ class LeaderLoopTest {
             Plan.Builder plan = new Plan.Builder();
             changed.sessionNodesIn(state).stream()
                     .filter(node -> node.getState() == NodeState.NODE_STATE_UNKNOWN)
-                    .forEach(node -> plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, "new"));
+                    .forEach(node -> plan.setNodeState(SetNodeState.newBuilder().setNodeId(node.getId())
+                            .setState(NodeState.NODE_STATE_DOWN).setMessage("new")));
             return plan.build();
         };
     }

@@ -3,7 +3,7 @@ package dev.mure.manager.replication.leader;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.planning.task.NewTask;
+import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.store.Applier;

@@ -64,7 +64,7 @@ public final class ImportCalls implements ControlMethods.MethodGroup {
             for (String id : new TreeSet<>(serviceIds)) {
                 Service service = ObjectLookup.service(pending, id);
                 RequestChecks.require(service.hasArrival(), "service " + service.getName() + " was not imported");
-                RequestChecks.require(phase == Arrival.Phase.STARTED || !ImportPhases.isHeld(service),
+                RequestChecks.require(phase == Arrival.Phase.STARTED || !ImportPhases.awaitsCutover(service),
                         "service " + service.getName() + " is held: its next phase is STARTED");
                 if (service.getArrival().getPhaseValue() < phase.getNumber()) {
                     mutations.add(Mutation.newBuilder()

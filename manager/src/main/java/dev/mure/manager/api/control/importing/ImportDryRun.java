@@ -53,7 +53,7 @@ final class ImportDryRun {
         String name = service.getSpec().getName();
         String prefix = ObjectLookup.formatReference(name) + ": ";
         state.serviceByName(name)
-                .filter(ImportPhases::isHeld)
+                .filter(ImportPhases::awaitsCutover)
                 .ifPresent(held -> attempt(prefix, new RemoveService(held.getId()), _ -> List.of()));
         CreateService creation =
                 new CreateService(ids.next(), service.getSpec(), new RequestLogin(Optional.empty()),

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.importing;
 
-import dev.mure.manager.planning.explain.ClosedPorts;
-import dev.mure.manager.planning.explain.SlotName;
-import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.network.ClosedPorts;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
@@ -72,7 +72,7 @@ final class ImportViews {
     }
 
     private ImportView progress(Service service) {
-        boolean held = ImportPhases.isHeld(service);
+        boolean held = ImportPhases.awaitsCutover(service);
         List<Slot> slots = Slot.existingOf(state, service.getId());
         Optional<ImportView> unfinished = slots.stream()
                 .flatMap(slot -> (held ? unprepared(slot) : notRunning(slot)).stream())
@@ -97,7 +97,7 @@ final class ImportViews {
      */
     private Optional<ImportView> unprepared(Slot slot) {
         Task last = slot.tasks().getLast();
-        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holdsSlot(state, last)) {
+        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.fillsSlot(state, last)) {
             return Optional.empty();
         }
         return Optional.of(slot.tasks().stream()

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.overview;
 
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeLoad;

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.overview;
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.TaskCells;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
+import dev.mure.manager.planning.explain.progress.TaskCells;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.Stage;
@@ -86,7 +86,7 @@ public final class ServiceSummaries {
                     .setMoreExplanations(serviceExplanations.size() - 1);
         }
         Optional<Rollout> activeRollout = state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout));
+                .filter(RolloutStates::isUnfinished);
         if (!service.getRemoved()) {
             activeRollout.ifPresent(rollout -> summary.setRollout(rolloutSummary(service, rollout)));
             summary.addAllOffered(availableActions(service, activeRollout, summary.getDesired()));

@@ -18,9 +18,10 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.replication.leader.Decision;
@@ -194,6 +195,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     .filter(other -> other.getNumber() < revision.getNumber())
                     .reduce((older, newer) -> newer)
                     .ifPresent(previous -> view.setPrevious(previous.getNumber())
+                            .setRestart(CurrentSpec.differByRestart(previous, revision))
                             .addAllChanges(UpdateDifferences.between(state, previous, revision)));
             return view;
         }

@@ -9,8 +9,8 @@ import dev.mure.manager.api.control.overview.ServiceSummaries;
 import dev.mure.manager.api.forwarding.Quorum;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.manager.planning.explain.RolloutTimelines;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.progress.RolloutTimelines;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
@@ -44,6 +44,8 @@ final class ServiceWatch {
      * Maximum interval between incremental messages, which also serve as keep-alives and carry time-dependent changes.
      */
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
+    /** A slot's estimate gives way to its deadline without any change of the state. */
+    private static final long DEADLINE_CHECK_MILLIS = 2_000;
 
     private final ServerCallStreamObserver<ServiceProgress> out;
     /** Maximum number of tasks per message; 0 for no limit. */
@@ -145,6 +147,9 @@ final class ServiceWatch {
                 if (outcome.getDueClockMillis() != 0) {
                     waitMillis = outcome.getDueClockMillis() - now;
                 }
+                if (progress.getRollout().getInWork() > 0) {
+                    waitMillis = Math.min(waitMillis, DEADLINE_CHECK_MILLIS);
+                }
             }
             awaitWakeUp(waitMillis, quorum, freshness.stale());
         }
@@ -200,7 +205,8 @@ final class ServiceWatch {
      */
     private static boolean sameContent(ServiceProgress a, ServiceProgress b) {
         return a.getService().equals(b.getService()) && a.getTasksList().equals(b.getTasksList())
-                && a.getStale() == b.getStale();
+                && a.getStale() == b.getStale() && a.getCrashedTask().equals(b.getCrashedTask())
+                && a.getRollout().getWaitsList().equals(b.getRollout().getWaitsList());
     }
 
     /**

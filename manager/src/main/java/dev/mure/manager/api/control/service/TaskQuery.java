@@ -4,7 +4,7 @@ import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ServiceViews;
-import dev.mure.manager.planning.explain.TaskCells;
+import dev.mure.manager.planning.explain.progress.TaskCells;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.replication.leader.RejectedException;

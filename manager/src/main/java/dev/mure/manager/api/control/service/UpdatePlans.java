@@ -9,9 +9,11 @@ import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.ResolvedSpec;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
+import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -34,6 +36,7 @@ import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -78,13 +81,17 @@ final class UpdatePlans {
                         dryRun.result().response().getRevision());
             }
             case ROLLBACK -> {
-                DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(new RollbackService(request.getRollback()));
+                RollbackService rollback = new RollbackService(request.getRollback());
+                DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(rollback);
                 RollbackServiceResponse response = dryRun.result().response();
-                RollbackTargets targets =
-                        new RollbackTargets(dryRun.state(), dryRun.state().service(response.getId()).orElseThrow());
+                Service service = dryRun.state().service(response.getId()).orElseThrow();
+                RollbackTargets targets = new RollbackTargets(dryRun.state(), service);
+                Optional<Revision> target = dryRun.state().revision(response.getId(), response.getRevision());
                 yield planControlAction(dryRun, response.getId(), response.getRevision()).toBuilder()
-                        .setRestoresOldContent(dryRun.state().revision(response.getId(), response.getRevision())
-                                .filter(targets::restoresOldContent).isPresent())
+                        .setRestoresOldContent(target.filter(targets::restoresOldContent).isPresent())
+                        .setPreviousRelease(
+                                target.flatMap(found -> rollback.previousRelease(dryRun.state(), service, found))
+                                        .map(Revision::getNumber).orElse(0L))
                         .setUndoesRollback(response.getUndoesRollback())
                         .addAllWarnings(response.getWarningsList())
                         .build();
@@ -98,16 +105,19 @@ final class UpdatePlans {
     private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision)
             throws InterruptedException {
         ClusterState state = dryRun.state();
-        long current = state.service(serviceId).orElseThrow().getRevision();
+        Service service = state.service(serviceId).orElseThrow();
+        long current = service.getRevision();
+        ClusterState after = NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis());
         // A rollback that keeps rotated content creates its target.
-        Revision target = NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis())
-                .revision(serviceId, revision).orElseThrow();
+        Revision target = after.revision(serviceId, revision).orElseThrow();
         List<Difference> changes =
                 UpdateDifferences.between(state, state.revision(serviceId, current).orElseThrow(), target);
-        return forecast(dryRun, serviceId)
-                .setEffect(revision != current
-                        ? Effect.NEW_REVISION
-                        : dryRun.result().mutations().isEmpty() ? Effect.UNCHANGED : Effect.RESUMED)
+        PlanUpdateResponse.Builder plan = forecast(dryRun, serviceId);
+        StepEvaluator.stackFailedBy(after, service, dryRun.nowMillis())
+                .ifPresent(stack -> plan.setStackRollback(new StackRollbacks(after, stack).planAfterFailure(service)));
+        return plan.setEffect(revision != current
+                ? Effect.NEW_REVISION
+                : dryRun.result().mutations().isEmpty() ? Effect.UNCHANGED : Effect.RESUMED)
                 .setRevision(revision)
                 .addAllDifferences(changes.stream().map(SpecDifference::format).toList())
                 .addAllChanges(changes)

@@ -64,6 +64,9 @@ final class DeploymentChanges {
     /** Other values may be long, and the service's own history has them. */
     private static String describe(Difference change) {
         String field = change.getField().replaceFirst("^(task\\.(container\\.)?|replicated\\.)", "");
+        if (field.equals("force_update")) {
+            return "restarted";
+        }
         return field.equals("image") || field.equals("replicas")
                 ? field + " " + change.getBefore() + " -> " + change.getAfter()
                 : field;

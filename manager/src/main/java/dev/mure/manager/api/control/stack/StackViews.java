@@ -6,9 +6,11 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.JobWarnings;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.operations.stack.StackRollbacks;
-import dev.mure.manager.planning.explain.DowngradeAdvice;
-import dev.mure.manager.planning.explain.HealthCheckCauses;
-import dev.mure.manager.planning.explain.LostTimes;
+import dev.mure.manager.planning.certificates.DomainUrls;
+import dev.mure.manager.planning.explain.progress.LostTimes;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
+import dev.mure.manager.planning.explain.releases.DowngradeAdvice;
+import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
@@ -21,12 +23,14 @@ import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Domain;
 import dev.mure.v1.ListStackDeploymentsResponse;
 import dev.mure.v1.LostTime;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.RolloutWait;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Stack;
@@ -134,14 +138,19 @@ public final class StackViews {
                 state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched())
                         .flatMap(changed -> ServingRecords.currentFailure(state, changed))
                         .ifPresent(service::setFailedRequests);
-                view.addServices(service
-                        .addAllDependsOn(step.getDependsOnList())
+                service.addAllDependsOn(step.getDependsOnList())
                         .setProgress(step.getProgress())
                         .setGoes(step.getGoes() && ReadySteps.isUnfinished(step) && !mayStay)
                         .setMessage(job.map(holder -> waitMessage(step, holder)).orElseGet(() -> awaited.isEmpty()
                                 ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::message)
                                         .orElse("")
-                                : readySteps.describeWait(awaited))));
+                                : readySteps.describeWait(awaited)));
+                if (!service.getMessage().isEmpty()) {
+                    service.getWaitBuilder().setWords(service.getMessage());
+                }
+                state.serviceByName(step.getServiceName())
+                        .ifPresent(found -> addProgress(rollout, step, found, service));
+                view.addServices(service);
             }
         }
         withoutStep.forEach(service -> view.addServices(viewWithCounts(service)));
@@ -151,6 +160,25 @@ public final class StackViews {
                     .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().message());
         }
         return view.build();
+    }
+
+    private void addProgress(StackRollout rollout, StackStep step, Service service, StackServiceView.Builder view) {
+        if (step.getProgress() == Progress.UNDER_WAY && !step.getGoes()) {
+            RolloutViews.Brief brief = new RolloutViews(state, nowMillis).brief(service);
+            brief.updatedSlots().ifPresent(view::setUpdatedSlots);
+            brief.firstWait().filter(wait -> wait.getGate() != RolloutWait.Gate.PAUSE)
+                    .ifPresent(wait -> view.setWait(wait).setMessage(brief.line()));
+            new ServiceViews(state).crashedTask(service, nowMillis).ifPresent(view::setCrashedTask);
+        }
+        if (step.getTouched() && !StackStates.isInProgress(rollout)) {
+            state.currentRevision(service).ifPresent(revision -> view.getDeployedBuilder()
+                    .setImage(revision.getTask().getContainer().getImage()).setJob(service.hasJob()));
+            for (Domain domain : service.getEndpoint().getDomainsList()) {
+                if (domain.getRedirect().isEmpty() && !domain.getName().startsWith("*")) {
+                    view.getDeployedBuilder().addUrls(new DomainUrls(state).of(domain));
+                }
+            }
+        }
     }
 
     private Optional<TrafficVerdict> verdict(StackStep step) {

@@ -1,6 +1,6 @@
 package dev.mure.manager.api.control.usage;
 
-import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DiskSpace;
 import dev.mure.v1.GetUsageResponse;

@@ -13,7 +13,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.replication.leader.Decision;

@@ -8,7 +8,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.FileVersion;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.v1.Action;
 import dev.mure.v1.Cell;
 import dev.mure.v1.Cells;

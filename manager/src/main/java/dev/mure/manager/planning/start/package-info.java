@@ -1,0 +1,5 @@
+/** Builds new tasks, and decides whether their data lets them start. Pure. */
+@NullMarked
+package dev.mure.manager.planning.start;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,31 @@
+package dev.mure.manager.planning.storage.location;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
+import java.util.Optional;
+
+/** Records data that was found on a node that constraints exclude. Such a record has no holder until a task starts. */
+public final class ExcludedCopies {
+
+    private ExcludedCopies() {}
+
+    public static NamedObject createRecord(Mount mount, String nodeId, long nowMillis) {
+        NamedObject.Builder record = VolumeRecords.found(mount, nodeId).toBuilder();
+        record.getVolumeBuilder().clearHolders().getExcludedCopyBuilder().setNodeId(nodeId).setClockMillis(nowMillis);
+        return record.build();
+    }
+
+    /** Returns the volume's record, unless it has nothing but an excluded copy. */
+    public static Optional<NamedObject> recordWithHolders(ClusterState state, String volume) {
+        return state.objectNamed(NamedObject.KindCase.VOLUME, volume)
+                .filter(record -> record.getVolume().getHoldersCount() > 0);
+    }
+
+    /** True if a record without holders must be retained for a service that has yet to start. */
+    static boolean awaitsFirstUse(ClusterState state, NamedObject volume) {
+        return volume.getVolume().hasExcludedCopy() && VolumeClient.all(state).stream()
+                .flatMap(client -> client.localMounts(state).stream())
+                .anyMatch(mount -> mount.getSource().equals(volume.getName()));
+    }
+}

@@ -1,0 +1,156 @@
+package dev.mure.manager.planning.storage.location;
+
+import dev.mure.features.VolumeNames;
+import dev.mure.manager.state.spec.BindSources;
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.placement.Constraints;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * A service that mounts local volumes: as it is, or as a request or a waiting step of a deployment will make it.
+ *
+ * @param service has only the fields that placement needs if it is not the stored one
+ */
+public record VolumeClient(Service service, Revision revision) {
+
+    private static final int MAX_QUERIED_SLOTS = 1_000;
+
+    /** Returns the service as the spec will make it. The spec need not be valid. */
+    public static VolumeClient of(ClusterState state, ServiceSpec spec) {
+        return of(state, ServiceVersion.newBuilder().setSpec(spec).build());
+    }
+
+    private static VolumeClient of(ClusterState state, ServiceVersion version) {
+        ServiceSpec spec = version.getSpec();
+        Service.Builder service = state.serviceByName(spec.getName()).map(Service::toBuilder)
+                .orElseGet(() -> Service.newBuilder().setId("new/" + spec.getName()).setName(spec.getName()))
+                .clearLabels().addAllLabels(spec.getLabelsList()).setEndpoint(spec.getEndpoint());
+        if (spec.hasGlobal() || spec.hasGlobalJob()) {
+            service.setGlobal(GlobalMode.getDefaultInstance());
+        } else if (spec.getReplicated().hasReplicas()) {
+            service.setReplicated(spec.getReplicated());
+        } else {
+            service.getReplicatedBuilder().setReplicas(Math.max(1, spec.getReplicatedJob().getTotalCompletions()));
+        }
+        Revision.Builder revision =
+                Revision.newBuilder().setTask(spec.getTask()).setImageDetails(version.getImageDetails());
+        for (Mount.Builder mount : revision.getTaskBuilder().getContainerBuilder().getMountsBuilderList()) {
+            if (mount.getType() == Mount.Type.TYPE_UNSPECIFIED) {
+                mount.setType(Mount.Type.VOLUME);
+            }
+        }
+        return new VolumeClient(service.build(), revision.build());
+    }
+
+    /** Returns the services that follow their local volumes, as they will be after the deployments under way. */
+    public static List<VolumeClient> all(ClusterState state) {
+        Map<String, VolumeClient> byName = new TreeMap<>();
+        for (Service service : state.services()) {
+            if (!service.getRemoved() && !service.hasOneOff()) {
+                state.currentRevision(service)
+                        .ifPresent(revision -> byName.put(service.getName(), new VolumeClient(service, revision)));
+            }
+        }
+        for (NamedObject stack : state.objects(NamedObject.KindCase.STACK)) {
+            StackRollout rollout = stack.getStack().getRollout();
+            for (StackStep step : rollout.getStepsList()) {
+                if (rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING && step.hasNext()) {
+                    byName.put(step.getServiceName(), of(state, step.getNext()));
+                }
+            }
+        }
+        return byName.values().stream()
+                .filter(client -> client.followsItsData() && !LocalVolumes.in(client.task()).isEmpty()).toList();
+    }
+
+    public String name() {
+        return service.getName();
+    }
+
+    public TaskSpec task() {
+        return revision.getTask();
+    }
+
+    public int replicas() {
+        return service.getReplicated().getReplicas();
+    }
+
+    /** Bounds the queries for data that is named after its slot. {@code mure run} needs a slot even without replicas. */
+    private int queriedSlots() {
+        return Math.clamp(replicas(), 1, MAX_QUERIED_SLOTS);
+    }
+
+    /** Returns the local volumes of all slots, with their names expanded. */
+    public List<Mount> localMounts(ClusterState state) {
+        return IntStream.rangeClosed(1, queriedSlots()).mapToObj(slot -> firstMountedBy(state, slot))
+                .takeWhile(mounts -> !mounts.isEmpty()).flatMap(List::stream).toList();
+    }
+
+    /** Returns the writable volumes and bind mounts of all slots, with the sources that can be expanded before placement. */
+    public List<Mount> writableMounts(ClusterState state) {
+        return dataMounts(state).stream().filter(RunData::isWritable).toList();
+    }
+
+    /** As {@link #writableMounts}, but also returns the volumes that are only read. */
+    public List<Mount> dataMounts(ClusterState state) {
+        List<String> paths = BindSources.writable(task());
+        List<Mount> mounts = new ArrayList<>();
+        for (Mount mount : task().getContainer().getMountsList()) {
+            String source = BindSources.normalize(mount.getSource());
+            if (!source.isEmpty() && !LocalVolumes.isPerNodeOrTask(source) && (mount.getType() == Mount.Type.VOLUME
+                    || (RunData.isWritable(mount) && paths.contains(source)))) {
+                int slots = LocalVolumes.isPerSlot(source) ? queriedSlots() : 1;
+                for (int slot = 1; slot <= slots; slot++) {
+                    Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build();
+                    mounts.add(mount.toBuilder().setSource(ExpandedSpec.expand(state, service, task, source)).build());
+                }
+            }
+        }
+        return mounts;
+    }
+
+    public boolean followsItsData() {
+        return !service.hasGlobal() && !task().getPlacement().getVolumesElsewhere();
+    }
+
+    public boolean mayRunOn(Node node) {
+        return Constraints.areMet(task().getPlacement(), node);
+    }
+
+    /**
+     * Returns the local volumes that no lower slot of the service mounts, with their names expanded: all of them for the
+     * first slot, and for the others those that are named after the slot.
+     */
+    public List<Mount> firstMountedBy(ClusterState state, int slot) {
+        List<String> local = LocalVolumes.in(task());
+        Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build();
+        List<Mount> mounts = new ArrayList<>();
+        for (Mount mount : LocalVolumes.namedMounts(task()).toList()) {
+            if (local.contains(mount.getSource()) && (slot == 1 || LocalVolumes.isPerSlot(mount.getSource()))) {
+                String name = ExpandedSpec.expand(state, service, task, mount.getSource());
+                if (!VolumeNames.requiresPlugin(name)) {
+                    mounts.add(mount.toBuilder().setSource(name).build());
+                }
+            }
+        }
+        return mounts;
+    }
+}

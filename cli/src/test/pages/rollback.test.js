@@ -13,3 +13,10 @@ test('keeps the content, and the target, if the exact rollback would not', async
   );
   assert.deepEqual(planned, { request: { service: 'web', toRevision: '1', keepContent: true }, plan: { revision: '4' } });
 });
+
+test('offers the previous release if the exact rollback would only undo a restart', async () => {
+  const planned = await planRollback({ service: 'web' }, async ({ toRevision }) =>
+    toRevision ? { revision: toRevision } : { revision: '2', previousRelease: '1' },
+  );
+  assert.deepEqual(planned, { request: { service: 'web', toRevision: '1' }, plan: { revision: '1' }, skipsRestart: true });
+});

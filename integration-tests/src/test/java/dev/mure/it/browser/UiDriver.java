@@ -20,6 +20,23 @@ final class UiDriver {
     /** With {@code -Dmure.pictures=../docs/pictures}, the tests regenerate the manual's screenshots. */
     private static final Path SCREENSHOTS = Path.of(System.getProperty("mure.pictures", "target/pictures"));
 
+    /** Returns the ordinary words that are split across lines. Names and hashes may be wider than their column. */
+    private static final String BROKEN_WORDS_SCRIPT = """
+            () => {
+              const broken = [];
+              const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+              while (texts.nextNode()) {
+                for (const word of texts.currentNode.data.matchAll(/(?<!\\S)[a-z]{2,14}(?![^\\s,.:;])/gi)) {
+                  const range = new Range();
+                  range.setStart(texts.currentNode, word.index);
+                  range.setEnd(texts.currentNode, word.index + word[0].length);
+                  if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(word[0]);
+                }
+              }
+              return broken;
+            }
+            """;
+
     private final Browser browser;
     private final Page page;
 
@@ -82,7 +99,7 @@ final class UiDriver {
     }
 
     /**
-     * Asserts that axe-core finds no violation and that nothing is wider than the screen, on desktop and phone, in
+     * Asserts that axe-core finds no violation, that no word is split and that nothing is wider than the screen, on desktop and phone, in
      * light and dark mode.
      */
     void assertAccessible(String name) {
@@ -94,6 +111,7 @@ final class UiDriver {
                 Assertions.assertThat(browser.accessibilityViolations()).as(variant).isEmpty();
                 Assertions.assertThat(browser.evaluate("document.documentElement.scrollWidth")).as(variant)
                         .isEqualTo(width);
+                Assertions.assertThat(browser.evaluate(BROKEN_WORDS_SCRIPT)).as(variant).isEqualTo(List.of());
             }
         }
     }

@@ -69,6 +69,9 @@ class VolumesPageIT {
             driver.assertShows(data, "never", "The last backup failed: ");
             driver.assertHeading("1 volume needs attention.");
 
+            drainKeepsTheWarningAboutData(driver, SHARED.get().awaitLeader().name());
+
+            driver.locator("nav >> text=Volumes").click();
             String volumes =
                     VOLUMES_ON_SEVERAL_NODES.replace("NEWEST", Instant.now().minusSeconds(3 * 3600 + 600).toString());
             browser.page().route("**/ListVolumes",
@@ -81,5 +84,21 @@ class VolumesPageIT {
             driver.assertAccessible("volumes");
             assertThat(browser.drainErrors()).isEmpty();
         }
+    }
+
+    private static void drainKeepsTheWarningAboutData(UiDriver driver, String node) {
+        driver.navigate("#/nodes/" + node);
+        Locator head = driver.locator(".head");
+        driver.assertShows(head, "No problems.");
+        driver.click(head, "Drain");
+        driver.assertShows(driver.locator("dialog"), "After the drain, it would report: its data (data) is on " + node);
+        driver.confirm("mure node update --availability drain " + node, "Drain");
+        driver.assertHeading(node + " is drained, with no tasks");
+
+        // Opens the page again, so that the warning is not left over from the time when the task was stopping.
+        driver.navigate("#/");
+        driver.locator(".lines [data-node=" + node + "] a").click();
+        driver.assertShows(driver.locator(".problems"), "some data exists only there");
+        assertThat(head).not().containsText("No problems.");
     }
 }

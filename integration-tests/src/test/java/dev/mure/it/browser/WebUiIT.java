@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.ClusterHarness;
@@ -187,6 +188,12 @@ class WebUiIT {
         driver.assertShows(head, "5 of 5 tasks running");
         assertTasksMatchApi("redis");
 
+        mure("service scale -d cart=0");
+        driver.navigate("#/");
+        driver.assertHeading("1 service is running, 1 is stopped.");
+        driver.assertShows(driver.row("Stopped", "cart"), "1.4");
+        driver.locator("[data-service=redis] a").click();
+
         mure("service rm redis");
         driver.assertHeading("There is no service redis.");
         driver.navigate("#/elsewhere");
@@ -302,7 +309,7 @@ class WebUiIT {
         driver.assertHeading("cart runs cart:1.4");
         driver.click(head, "Restart");
         driver.assertShows(dialog, "Each task is replaced by an identical one.");
-        driver.confirm("mure service update --force cart", "Restart");
+        driver.confirm("mure service restart cart", "Restart");
         driver.assertHeading("cart is updating to cart:1.4: 1 of 3");
 
         driver.click(head, "Pause");
@@ -345,6 +352,9 @@ class WebUiIT {
         } finally {
             visitor.kill();
         }
+
+        driver.locator("#find").fill("admin.shop");
+        driver.assertShows(driver.locator("[data-service=shop]"), "admin.shop.localhost");
 
         driver.locator("nav >> text=Events").click();
         driver.assertShows(driver.panel("Events"), "admin.shop.localhost got a certificate");
@@ -412,10 +422,13 @@ class WebUiIT {
         carol.run("stack", "deploy", "--detach", "-c", file.toString(), "shop").succeeded();
         driver.locator("[data-stack=shop] a").click();
         driver.assertHeading("shop runs 3 services");
-        assertThat(driver.locator("[data-service] a")).hasText(new String[]{"shop_db", "shop_api", "shop_cart"});
+        assertThat(driver.locator("[data-service] a")).hasText(new String[]{"db", "api", "cart"});
         driver.assertShows(driver.panel("Logs"), "shop_db.1@", "shop_cart.1@");
         driver.assertShows(driver.panel("Last deployment"), "carol");
         driver.assertAccessible("stack");
+        driver.locator("[data-service=shop_api] a").click();
+        driver.assertShows(driver.panel("Configuration"), "roll back the stack");
+        assertThat(driver.panel("Configuration")).not().containsText("com.docker.stack");
 
         driver.locator("nav >> text=Events").click();
         driver.assertShows(driver.panel("Events"), "shop_db was created");
@@ -478,6 +491,18 @@ class WebUiIT {
         driver.click(driver.panel("Tasks"), "Show history");
         driver.click(driver.panel("Tasks"), "Logs of report.1");
         driver.assertShows(driver.panel("Logs"), "of report.1", "IndexError");
+
+        mure("service update -d --image search:5.0 report");
+        mure("service scale -d report=1");
+        mure("service update -d --force report");
+        driver.click(driver.panel("Runs"), "Logs of run 2");
+        driver.assertShows(driver.panel("Logs"), "of run 2", "GET /items");
+        assertThat(driver.panel("Logs")).not().containsText("IndexError");
+        driver.click(driver.panel("Runs"), "Logs of run 1");
+        driver.assertShows(driver.panel("Logs"), "of run 1, saved", "IndexError");
+        Download download = browser.page().waitForDownload(() -> driver.click(driver.panel("Logs"), "Download"));
+        assertThat(download.suggestedFilename()).isEqualTo("report-run-1.log");
+        assertThat(download.path()).content().contains("report.1@", "| IndexError").doesNotContain("GET /items");
     }
 
     @Test
@@ -515,6 +540,30 @@ class WebUiIT {
         user.run("context", "create", "remote", "--host", "tcp://127.0.0.1:" + Files.readString(portFile), "--cert",
                 certificate.toString()).succeeded();
         return user.with("MURE_CONTEXT", "remote");
+    }
+
+    @Test
+    void showsAStartingApplicationWithMaskedVariablesAndAShell() {
+        cluster.cli().run("service", "create", "-d", "--name", "db", "--env", "PASSWORD=swordfish", "--health-cmd",
+                "false", "--health-start-period", "1h", "db:17", "exec sleep 1000").succeeded();
+        driver.navigate("#/services/db");
+        driver.assertShows(driver.panel("Configuration"), "Command'exec sleep 1000'", "Health checkfalse");
+        driver.assertShows(driver.locator("tr[data-task]:has(a[aria-label='Shell in db.1'])"), "starting");
+
+        mure("service update -d --env-add PASSWORD=tunafish --no-healthcheck db");
+        driver.assertShows(driver.panel("Revisions"), "- PASSWORD=", "+ PASSWORD=");
+        driver.click(driver.panel("Revisions"), "Return to this revision: 1");
+        driver.assertShows(dialog, "+ PASSWORD=");
+        assertThat(browser.page().content()).doesNotContain("swordfish", "tunafish");
+        driver.click(dialog, "Show the new PASSWORD");
+        driver.assertShows(dialog, "+ PASSWORD=swordfish");
+        driver.click(dialog, "Cancel");
+
+        driver.panel("Variables").getByLabel("Show PASSWORD").press("Enter");
+        driver.assertShows(driver.panel("Variables"), "PASSWORD=tunafish");
+        driver.assertAccessible("variables");
+        driver.press("Enter");
+        assertThat(driver.panel("Variables")).not().containsText("tunafish");
     }
 
     @Test
@@ -556,6 +605,8 @@ class WebUiIT {
         driver.assertShows(driver.locator(".problems"), MARKUP);
         driver.assertShows(driver.panel("Logs"), MARKUP);
         driver.assertShows(driver.panel("Configuration"), "note=" + MARKUP);
+        driver.click(driver.panel("Variables"), "Show GREETING");
+        driver.assertShows(driver.panel("Variables"), "GREETING=" + MARKUP);
         assertNoMarkupRendered();
         driver.navigate("#/nodes/a1");
         driver.assertShows(driver.panel("Host"), "rack=" + MARKUP);

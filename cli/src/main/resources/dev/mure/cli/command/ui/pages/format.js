@@ -95,17 +95,21 @@ export function formatTimeUntil(timestamp, now) {
 /** @param {string | number | undefined} timestamp */
 export const formatTime = (timestamp) => new Date(timestamp ?? 0).toTimeString().slice(0, 8);
 
-/** Strips the registry, path and digest. @param {string | undefined} image */
-const shortImage = (image = '') => image.replace(/@.*/, '').replace(/.*\//, '');
-
 /** @param {string | undefined} digest */
 export const shortDigest = (digest = '') => digest.replace(/.*:/, '').slice(0, 12);
+
+/** Strips the registry and path, and shortens a hash in the tag. Only an image without a tag keeps its digest. @param {string} [image] */
+export function shortImage(image = '') {
+  const [reference = '', digest] = image.split('@');
+  const name = reference.replace(/.*\//, '').replace(/([0-9a-f]{7})[0-9a-f]{25,}/g, '$1');
+  return digest && !name.includes(':') ? `${name}@${shortDigest(digest)}` : name;
+}
 
 /** Names a service's image. The builds of a pushed image share one name, so it gets its digest. @param {v1.ServiceSummaryJson} service */
 export const serviceImage = ({ image, pushedImage }) => joinNonEmpty([shortImage(image), shortDigest(pushedImage)], ' ');
 
-/** Returns the tag of a service's image, or the digest of a pushed one. @param {v1.ServiceSummaryJson} service */
-export const imageVersion = ({ image, pushedImage }) => shortDigest(pushedImage) || (shortImage(image).split(':')[1] ?? 'latest');
+/** Returns the tag of a service's image, or the digest of a pushed or untagged one. @param {v1.ServiceSummaryJson} service */
+export const imageVersion = ({ image, pushedImage }) => shortDigest(pushedImage) || (shortImage(image).split(/[:@]/)[1] ?? 'latest');
 
 /** Formats the digest and the commit of a release, as the command line does. @param {v1.ReleaseJson} release */
 export const formatBuild = ({ digest, commit }) =>
@@ -120,6 +124,13 @@ export const formatCommand = (args) =>
 
 /** @param {v1.LabelJson[] | undefined} labels */
 export const formatLabels = (labels = []) => labels.map(({ key, value }) => `${key}=${value ?? ''}`).join('\n');
+
+/** True for the labels that a deployment adds, which repeat the stack's name and the image. @param {string | undefined} key */
+export const isStackLabel = (key = '') => key.startsWith('com.docker.stack.');
+
+/** @param {v1.IngressPortJson | v1.PortConfigJson} port */
+export const formatPort = ({ publishedPort, targetPort, protocol }) =>
+  `port ${publishedPort ?? 'auto-assigned'} → ${targetPort}${protocol === 'UDP' ? '/udp' : ''}`;
 
 /** @param {v1.TaskViewJson} view */
 export const taskName = (view) => `${view.serviceName}.${view.global ? (view.nodeName ?? '') : view.task?.slot}`;
@@ -149,13 +160,15 @@ export function describeCertificate({ domain, certificate }, now) {
   return `Certificate from ${origin}, ${expiry}`;
 }
 
-/** @param {v1.ClusterSummaryJson} summary */
-export function clusterHeading({ broken, waiting, rollingOut, services }) {
+/** @param {v1.ClusterSummaryJson} summary @param {number} stopped the number of stopped services */
+export function clusterHeading({ broken, waiting, rollingOut, services }, stopped = 0) {
   const waits = `${waiting === 1 ? 'is' : 'are'} waiting for you.`;
   if (broken) return `${pluralize(broken, 'thing is', 'things are')} broken${waiting ? `, ${formatNumber(waiting)} ${waits}` : '.'}`;
   if (waiting) return `${pluralize(waiting, 'thing')} ${waits}`;
   if (rollingOut) return `${pluralize(rollingOut, 'service is', 'services are')} rolling out; no action needed.`;
   if (!services) return 'No services yet.';
+  if (stopped >= services) return `${pluralize(stopped, 'service is', 'services are')} stopped.`;
+  if (stopped) return `${pluralize(services - stopped, 'service is', 'services are')} running, ${pluralize(stopped, 'is', 'are')} stopped.`;
   return services === 1 ? '1 service is running.' : `All ${formatNumber(services)} services are running.`;
 }
 
@@ -286,9 +299,14 @@ export const formatReserved = (reserved, capacity) => ({
  * @param {v1.RevisionViewJson} view
  * @param {boolean} serviceBroken
  */
-export function revisionMarks({ revision = {}, current, rollbackTarget }, serviceBroken) {
+export function revisionMarks({ revision = {}, current, rollbackTarget, restart }, serviceBroken) {
   const stable = revision.failedRequests ? 'failed its requests' : revision.stable && (current && serviceBroken ? 'was stable' : 'stable');
-  return joinNonEmpty([current && 'current', revision.rejected ? 'rejected' : stable, rollbackTarget && 'rollback target']);
+  return joinNonEmpty([
+    restart && 'restart',
+    current && 'current',
+    revision.rejected ? 'rejected' : stable,
+    rollbackTarget && 'rollback target',
+  ]);
 }
 
 /** @param {v1.PlannedDepartureJson[]} tasks the tasks of a drain's plan */

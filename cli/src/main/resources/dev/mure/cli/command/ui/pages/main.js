@@ -54,7 +54,7 @@ function App({ context, flags }) {
           <a href="#/volumes" aria-current=${route.kind === 'volumes' ? 'page' : undefined}>Volumes</a>
           <a href="#/events" aria-current=${route.kind === 'events' ? 'page' : undefined}>Events</a>
         </nav>
-        <input id="find" type="search" aria-label="Find a service or node" placeholder="Find a service or node  /"
+        <input id="find" type="search" aria-label="Find a service, node, domain or port" placeholder="Find a name, domain or port  /"
           autocomplete="off" spellcheck=${false} value=${query}
           onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />
         ${caller && html`<span class="caller wide">${[caller.name, !isAdmin && 'read-only'].filter(Boolean).join(', ')}</span>`}

@@ -82,12 +82,13 @@ function rollBack({ target: service, targetName: name = '', revision }) {
       name,
     ],
     async plan(_, signal) {
-      const { request, plan } = await planRollback({ service, toRevision: revision }, (planned) =>
+      const { request, plan, skipsRestart } = await planRollback({ service, toRevision: revision }, (planned) =>
         call('PlanRollout', { rollback: planned }, signal),
       );
       rollback = request;
       const keeping = `Rolls back to the image and settings of revision ${request.toRevision}, and keeps the updated secrets and configs.`;
-      return rolloutPlan(request.keepContent ? keeping : describeRollback(plan), plan);
+      const restart = skipsRestart ? 'The last change was only a restart, so this goes back to the previous release. ' : '';
+      return rolloutPlan(restart + (request.keepContent ? keeping : describeRollback(plan)), plan);
     },
     run: (_, request) => call('RollbackService', { request, ...rollback }),
   };
@@ -162,7 +163,7 @@ async function restart(action) {
   return {
     title: `Restart ${name}`,
     button: () => 'Restart',
-    command: () => ['service', 'update', '--force', name],
+    command: () => ['service', 'restart', name],
     plan: async (_, signal) =>
       rolloutPlan('Each task is replaced by an identical one.', await call('PlanUpdate', { update: forced }, signal)),
     run: (_, request) => call('UpdateService', { ...forced, request }),

@@ -10,6 +10,14 @@ const MAX_SHOWN = 12;
 const describeSlots = ({ slots = [] }) =>
   slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map((planned) => planned.slot).join(' + ');
 
+/** @param {{planned: v1.PlannedStackRollbackJson}} props */
+const StackRollback = ({ planned: { stack, targets, warnings } }) => html`
+  <div>
+    <p>Then the whole deployment of ${stack} is rolled back, which takes longer:</p>
+    <ul>${targets?.map((target) => html`<li>${target}</li>`)}</ul>
+  </div>
+  ${warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}`;
+
 /** @param {{plan: v1.PlanUpdateResponseJson}} props */
 export function RolloutPlan({ plan }) {
   if (plan.effect === 'UNCHANGED') return html`<p class="muted">Nothing would change.</p>`;
@@ -37,6 +45,7 @@ export function RolloutPlan({ plan }) {
         </div>`
     }
     <${DetailList} details=${details} />
+    ${plan.stackRollback && html`<${StackRollback} planned=${plan.stackRollback} />`}
     ${plan.blockers?.slice(0, MAX_SHOWN).map((line) => html`<p class="problem broken">${line}</p>`)}
     ${plan.warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}`;
 }
@@ -67,10 +76,10 @@ export function DrainPlan({ plan: { tasks = [], estimate, risks = [] } }) {
     <${DetailList} details=${details} />
     ${blocked
       .slice(0, MAX_SHOWN)
-      .map(({ fate, name, reason }) =>
+      .map(({ fate, name, reason = '' }) =>
         fate === 'STAYS'
           ? html`<p class="problem waits">${name} stays there: ${reason}</p>`
-          : html`<p class="problem broken">${name} stops and cannot be rescheduled: ${reason}</p>`,
+          : html`<p class="problem broken">${name} stops and cannot be rescheduled. After the drain, it would report: ${reason}</p>`,
       )}
     ${blocked.length > MAX_SHOWN && html`<p class="muted">and ${formatNumber(blocked.length - MAX_SHOWN)} more like these</p>`}`;
 }

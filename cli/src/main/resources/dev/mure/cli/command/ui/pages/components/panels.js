@@ -3,8 +3,8 @@
 /** @import { ComponentChildren } from 'preact' */
 import { stateNow, useTick, wallNow } from '../cluster/clock.js';
 import { useTitle } from '../cluster/hooks.js';
-import { formatAge, formatBuild, formatDuration, joinNonEmpty, shortDigest } from '../format.js';
-import { html } from '../preact.js';
+import { formatAge, formatBuild, formatDuration, isStackLabel, joinNonEmpty, shortDigest } from '../format.js';
+import { html, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
 
 /**
@@ -58,15 +58,34 @@ export const DetailList = ({ details, sheet }) => html`
     ${details.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}
   </dl>`;
 
+/** Keeps a variable's value out of the page until it is clicked, because screens are shared. @param {{name: string, value: string}} props */
+export function Masked({ name, value }) {
+  // Holds the value instead of a flag, so that a new value is masked again.
+  const [shownValue, setShownValue] = useState(/** @type {string | undefined} */ (undefined));
+  const isShown = shownValue === value;
+  return html`
+    <span class="masked">
+      <span>${isShown && (value || '""')}</span>
+      <button type="button" class="quiet" aria-label="${isShown ? 'Hide' : 'Show'} ${name}" onClick=${() => setShownValue(isShown ? undefined : value)}>
+        ${isShown ? 'Hide' : '••••••'}
+      </button>
+    </span>`;
+}
+
 /** @param {v1.DifferenceJson} change */
 function Change({ field = '', before, after }) {
-  const [, list, key] = /^(.*(?:env|labels))\.(.*)$/.exec(field) ?? [];
+  const [, list, key] = /^(.*?(?:env|labels))\.(.*)$/.exec(field) ?? [];
   const name = (list ?? field).replace(/^task\.(container\.)?/, '');
   if (key) {
+    if (name !== 'env' && isStackLabel(key)) return null;
+    /** @param {string} age @param {string} value */
+    const shown = (age, value) => (name === 'env' ? html`<${Masked} name="the ${age} ${key}" value=${value} />` : value);
     return html`
-      ${before !== undefined && html`<li>${name} <del>- ${key}=${before}</del></li>`}
-      ${after !== undefined && html`<li>${name} <ins>+ ${key}=${after}</ins></li>`}`;
+      ${before !== undefined && html`<li>${name} <del>- ${key}=${shown('old', before)}</del></li>`}
+      ${after !== undefined && html`<li>${name} <ins>+ ${key}=${shown('new', after)}</ins></li>`}`;
   }
+  // The whole list, with its values, is reported if no variable's value differs.
+  if (name === 'env') return html`<li>env reordered</li>`;
   if (name === 'pushed_image' || name === 'image_digest') {
     return html`<li>${name} <del>${shortDigest(before) || 'none'}</del> → <ins>${shortDigest(after) || 'none'}</ins></li>`;
   }
@@ -89,7 +108,7 @@ export const Release = ({ release = {} }) => html`
 export function Wait({ wait }) {
   useTick(1000);
   const remaining = Number(wait.untilClockMillis ?? 0) - stateNow();
-  return joinNonEmpty([wait.words, remaining > 0 && `${formatDuration(remaining)} left`], ': ');
+  return joinNonEmpty([wait.words, remaining > 0 && `${formatDuration(remaining)} left${wait.suffix ?? ''}`], ': ');
 }
 
 /** Lists problems with the same text as `mure explain`. @param {{explanations: v1.ExplanationJson[], subjectName: string}} props */

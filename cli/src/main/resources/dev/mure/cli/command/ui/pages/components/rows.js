@@ -4,6 +4,7 @@ import { ActionButton } from '../actions/button.js';
 import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, serviceImage } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
+import { nameInStack } from '../services.js';
 import { Cells, describeCells } from './cells.js';
 import { Wait } from './panels.js';
 
@@ -37,8 +38,18 @@ function Progress({ service }) {
 export const replicaCount = (service) =>
   service.nextRun ? 'idle' : `${(service.job ? service.cells?.completed : service.running) ?? 0}/${service.desired ?? 0}`;
 
+/** Links to a service in a list that names its stack elsewhere. @param {{service: v1.ServiceSummaryJson}} props */
+export const ServiceLink = ({ service }) =>
+  html`<a data-row href=${routeTo('services', service.name)} aria-label=${service.name}>${nameInStack(service)}</a>`;
+
+/** Shows the domains and ports by which the search found a service. @param {{matches?: string[]}} props */
+export const Matches = ({ matches = [] }) => matches.length > 0 && html`<p class="matches muted">${matches.join(', ')}</p>`;
+
 /**
- * @param {{service: v1.ServiceSummaryJson, position?: number, statusText?: string}} props `statusText` is from the stack and is shown first
+ * @param {object} props
+ * @param {v1.ServiceSummaryJson & {matches?: string[]}} props.service
+ * @param {number} [props.position]
+ * @param {string} [props.statusText] from the stack; is shown first
  */
 export function ServiceRow({ service, position, statusText }) {
   const { id, name, group, explanation, offered } = service;
@@ -46,7 +57,7 @@ export function ServiceRow({ service, position, statusText }) {
   const action = shownExplanation?.action ?? (offered?.includes('PAUSE') ? { kind: 'PAUSE', target: id, targetName: name } : undefined);
   return html`
     <li class="row" data-service=${name} data-count=${replicaCount(service)} onClick=${onRowClick}>
-      <span class="name">${position && html`<span class="position">${position}</span>`}<a data-row href=${routeTo('services', name)}>${name}</a></span>
+      <span class="name">${position && html`<span class="position">${position}</span>`}<${ServiceLink} service=${service} /></span>
       <span class="kind"><${Cells} cells=${service.cells} /></span>
       <span class="count ${group === 'GROUP_BROKEN' ? 'bad' : ''}">${replicaCount(service)}</span>
       <div class="status">
@@ -56,6 +67,7 @@ export function ServiceRow({ service, position, statusText }) {
             ? html`<${Explanation} explanation=${shownExplanation} moreCount=${service.moreExplanations} />`
             : !statusText && html`<${Progress} service=${service} />`
         }
+        <${Matches} matches=${service.matches} />
       </div>
       ${action && html`<${ActionButton} action=${action} />`}
     </li>`;

@@ -119,10 +119,15 @@ function NodeDetails({ node, index }) {
   const usage = useUsage({ node: id }, tasks);
   const view = useQuery((signal) => call('ListNodes', { ids: [id], ...STALE }, signal), [index]).data?.nodes?.[0];
   const taskList = useQuery((signal) => call('ListTasks', { nodes: [id], withSpec: true, ...STALE }, signal), [node]).data;
+  // A summary omits the data that exists only on a drained node, and does not change when that data moves.
+  const isDrained = node.availability === 'DRAIN';
+  const mayHaveProblems = isDrained || Boolean(explanation);
   const explainResponse = useQuery(
-    (signal) => explanation && call('Explain', { subjects: [id], skipMeasuring: true }, signal),
-    [node],
+    (signal) => (mayHaveProblems ? call('Explain', { subjects: [id], skipMeasuring: true }, signal) : undefined),
+    [node, isDrained && index],
   ).data;
+  const explanations = (mayHaveProblems && explainResponse?.explanations) || (explanation ? [explanation] : []);
+  const hasNoProblems = !explanations.length && (!isDrained || explainResponse);
   const services = groupByService(taskList?.tasks ?? [], usage);
   const state = nodeState(node);
   const actionKinds = [node.agent && (node.availability === 'ACTIVE' ? 'DRAIN_NODE' : 'ACTIVATE_NODE'), state === 'down' && 'REMOVE_NODE'];
@@ -131,12 +136,12 @@ function NodeDetails({ node, index }) {
     ? `${name} is ${state}, with ${tasks ? pluralize(tasks, 'task') : 'no tasks'}`
     : `${name} is a manager, and ${state}`;
   return html`
-    <${PageHeader} breadcrumbs=${html`<a href="#/">Nodes</a> / ${name}`} title=${title} subtitle=${joinNonEmpty([!explanation && 'No problems.', formatUsage(usage)], ' ')}>
+    <${PageHeader} breadcrumbs=${html`<a href="#/">Nodes</a> / ${name}`} title=${title} subtitle=${joinNonEmpty([hasNoProblems && 'No problems.', formatUsage(usage)], ' ')}>
       ${actionKinds.map((kind) => kind && html`<${ActionButton} key=${kind} action=${{ kind, target: id, targetName: name }} />`)}
     <//>
     <div class="columns">
       <div>
-        <${Problems} explanations=${explanation ? (explainResponse?.explanations ?? [explanation]) : []} subjectName=${name} />
+        <${Problems} explanations=${explanations} subjectName=${name} />
         ${
           node.agent
             ? html`

@@ -1,12 +1,13 @@
 // The overview page. Lists each service once, starting with those that need attention.
 /** @import * as v1 from 'mure/v1' */
 /** @import { ClusterSnapshot } from '../cluster/snapshots.js' */
+/** @import { FoundService } from '../services.js' */
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { useCluster, useQuery, useUsage } from '../cluster/hooks.js';
 import { Cells, Legend } from '../components/cells.js';
 import { Loading, PageHeader, Section } from '../components/panels.js';
-import { onRowClick, ProblemRow, replicaCount, ServiceRow } from '../components/rows.js';
+import { Matches, onRowClick, ProblemRow, replicaCount, ServiceLink, ServiceRow } from '../components/rows.js';
 import {
   clusterHeading,
   formatNumber,
@@ -19,6 +20,7 @@ import {
 } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
+import { groupByStack, isStopped, searchServices } from '../services.js';
 import { INDICATORS, Nodes } from './nodes.js';
 
 const GROUPS = /** @type {const} */ ([
@@ -27,16 +29,32 @@ const GROUPS = /** @type {const} */ ([
   ['GROUP_ROLLING_OUT', 'Rolling out', undefined],
 ]);
 
-/** A healthy service, shown without status text. @param {{service: v1.ServiceSummaryJson}} props */
-const RunningService = ({ service }) => html`
-  <li data-service=${service.name} data-count=${replicaCount(service)} onClick=${onRowClick}>
-    <span class="name"><a data-row href=${routeTo('services', service.name)}>${service.name}</a> <code>${imageVersion(service)}</code></span>
-    ${
-      service.desired && !service.nextRun
-        ? html`<${Cells} cells=${service.cells} limit=${12} showCount />`
-        : html`<span class="muted">${service.nextRun ?? 'scaled to 0'}</span>`
-    }
-  </li>`;
+/** A running or stopped service, shown without status text. @param {{service: FoundService}} props */
+function CompactRow({ service }) {
+  const { name, desired, nextRun, removed, cells, matches } = service;
+  const note = removed ? 'being removed' : !isStopped(service) && nextRun;
+  return html`
+    <li data-service=${name} data-count=${replicaCount(service)} onClick=${onRowClick}>
+      <span class="name"><${ServiceLink} service=${service} /> <code>${imageVersion(service)}</code></span>
+      ${note ? html`<span class="muted">${note}</span>` : desired && html`<${Cells} cells=${cells} limit=${12} showCount />`}
+      <${Matches} matches=${matches} />
+    </li>`;
+}
+
+/** Returns the list items of services, under a heading for each stack. @param {FoundService[]} services @param {unknown} Row */
+const rowsByStack = (services, Row) =>
+  groupByStack(services).flatMap(({ stack, services: members }) => [
+    ...(stack ? [html`<li key="stack ${stack}" class="stack-heading"><h3><a href=${routeTo('stacks', stack)}>${stack}</a></h3></li>`] : []),
+    ...members.map((service) => html`<${Row} key=${service.id} service=${service} />`),
+  ]);
+
+/** @param {{title: string, indicator: string, services: FoundService[]}} props */
+const CompactGroup = ({ title, indicator, services }) =>
+  services.length > 0 &&
+  html`
+    <${Section} title=${title} note=${formatNumber(services.length)} indicator=${indicator}>
+      <ul class="sheet compact">${rowsByStack(services, CompactRow)}</ul>
+    <//>`;
 
 /** @param {{services: v1.ServiceSummaryJson[], index?: string}} props */
 function Stacks({ services, index }) {
@@ -51,10 +69,12 @@ function Stacks({ services, index }) {
           const rollback = stackRollback(data?.stacks?.find((stack) => stack.name === name) ?? {}, wallNow());
           const groups = [rollback?.group, ...stackServices.map((service) => service.group)];
           const worst = GROUPS.find(([group]) => groups.includes(group))?.[0] ?? 'GROUP_RUNS';
+          const stopped = stackServices.filter(isStopped).length;
+          const indicator = worst === 'GROUP_RUNS' && stopped === stackServices.length ? 'idle' : INDICATORS[worst];
           return html`
             <li key=${name} data-stack=${name} onClick=${onRowClick}>
-              <i class="dot ${INDICATORS[worst]}" /><a class="name" data-row href=${routeTo('stacks', name)}>${name}</a>
-              <span class="end">${pluralize(stackServices.length, 'service')}</span>
+              <i class="dot ${indicator}" /><a class="name" data-row href=${routeTo('stacks', name)}>${name}</a>
+              <span class="end">${joinNonEmpty([pluralize(stackServices.length, 'service'), stopped && `${formatNumber(stopped)} stopped`])}</span>
               ${rollback && html`<p class="muted">${rollback.note}</p>`}
             </li>`;
         })}
@@ -65,39 +85,40 @@ function Stacks({ services, index }) {
 /** @param {{snapshot: ClusterSnapshot, query: string}} props */
 function OverviewContent({ snapshot: { summary, ...all }, query }) {
   const usage = useUsage({}, summary.runningTasks ?? 0);
-  /** @param {{name?: string, image?: string}} item */
-  const matches = (item) => joinNonEmpty([item.name, item.image], ' ').toLowerCase().includes(query.trim().toLowerCase());
-  const services = all.services.filter(matches);
-  const nodes = all.nodes.filter(matches);
-  const running = services.filter((service) => service.group === 'GROUP_RUNS');
+  const isSearching = Boolean(query);
+  const domains = useQuery((signal) => (isSearching ? call('ListDomains', STALE, signal) : undefined), [isSearching && all.index]).data
+    ?.domains;
+  const services = searchServices(all.services, domains ?? [], query);
+  const nodes = all.nodes.filter((node) => (node.name ?? '').toLowerCase().includes(query.trim().toLowerCase()));
+  const running = services.filter((service) => service.group === 'GROUP_RUNS' && !isStopped(service));
+  const stopped = services.filter(isStopped);
   const tasks = `${formatRunningTasks(summary.runningTasks, summary.desiredTasks)}, on ${formatNumber(summary.nodesWithTasks)} of ${pluralize(summary.nodes, 'node')}.`;
   const title = query
     ? `${pluralize(services.length, 'service')} and ${pluralize(nodes.length, 'node')} match “${query}”.`
-    : clusterHeading(summary);
+    : clusterHeading(summary, stopped.length);
   return html`
     <${PageHeader} title=${title} subtitle=${joinNonEmpty([tasks, formatUsage(usage)], ' ')} />
     <div class="columns">
       <div>
         ${GROUPS.map(([group, name, urgency]) => {
-          const rows = [
+          const problems = [
             ...(query || !urgency ? [] : (summary.explanations ?? []))
               .filter((item) => item.urgency === urgency)
               .map((item) => html`<${ProblemRow} key=${item.cause} explanation=${item} />`),
             ...nodes.filter((item) => item.group === group).map((item) => html`<${ProblemRow} key=${item.id} node=${item} />`),
-            ...services.filter((item) => item.group === group).map((item) => html`<${ServiceRow} key=${item.id} service=${item} />`),
           ];
+          const members = services.filter((item) => item.group === group);
+          const count = problems.length + members.length;
           return (
-            rows.length > 0 &&
-            html`<${Section} key=${group} title=${name} note=${formatNumber(rows.length)} indicator=${INDICATORS[group]}><ul class="sheet">${rows}</ul><//>`
+            count > 0 &&
+            html`
+              <${Section} key=${group} title=${name} note=${formatNumber(count)} indicator=${INDICATORS[group]}>
+                <ul class="sheet">${problems}${rowsByStack(members, ServiceRow)}</ul>
+              <//>`
           );
         })}
-        ${
-          running.length > 0 &&
-          html`
-            <${Section} title="Running" note=${formatNumber(running.length)} indicator="runs">
-              <ul class="sheet running">${running.map((item) => html`<${RunningService} key=${item.id} service=${item} />`)}</ul>
-            <//>`
-        }
+        <${CompactGroup} title="Running" indicator="runs" services=${running} />
+        <${CompactGroup} title="Stopped" indicator="idle" services=${stopped} />
         ${
           !all.services.length &&
           html`

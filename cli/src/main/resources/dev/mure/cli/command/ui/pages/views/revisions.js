@@ -1,20 +1,10 @@
-// The service page's sidebar: recent restarts, revisions with their changes, and the configuration.
+// The service page's sidebar: recent restarts, and revisions with their changes.
 /** @import * as v1 from 'mure/v1' */
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { AppContext, useQuery } from '../cluster/hooks.js';
-import { Changes, DetailList, Release, Section } from '../components/panels.js';
-import {
-  enumLabel,
-  formatAge,
-  formatLabels,
-  formatResources,
-  formatUpdatePolicy,
-  joinNonEmpty,
-  pluralize,
-  revisionMarks,
-  shortDigest,
-} from '../format.js';
+import { Changes, Release, Section } from '../components/panels.js';
+import { formatAge, joinNonEmpty, pluralize, revisionMarks } from '../format.js';
 import { html, useContext } from '../preact.js';
 
 /** @typedef {(task: {id: string, name: string}) => void} ShowTaskLog */
@@ -60,7 +50,8 @@ export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
     <${Section} title="Revisions" note="newest first">
       <ol class="sheet revisions">
         ${data?.revisions?.map((view) => {
-          const { revision = {}, current, runningTasks, changes, release, failures } = view;
+          const { revision = {}, current, runningTasks, release, failures, restart } = view;
+          const changes = restart ? undefined : view.changes;
           const counts = [runningTasks && pluralize(runningTasks, 'task'), failures && pluralize(Number(failures.count), 'failure')];
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
           return html`
@@ -86,32 +77,4 @@ export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
         })}
       </ol>
     <//>`;
-}
-
-/** @type {Partial<Record<v1.UpdateConfig_FailureActionJson, string>>} */
-const FAILURE_ACTION_LABELS = { PAUSE: 'pause', CONTINUE: 'continue', ROLLBACK: 'roll back' };
-
-/** @param {{spec?: v1.ServiceSpecJson, summary: v1.ServiceSummaryJson}} props */
-export function Settings({ spec = {}, summary }) {
-  const { container = {}, resources, placement, networks: attached } = spec.task ?? {};
-  const knownNetworks = useQuery((signal) => attached && call('ListNetworks', STALE, signal), [JSON.stringify(attached)]).data?.networks;
-  const networks = attached?.map(({ target }) => knownNetworks?.find((view) => view.network?.id === target)?.network?.name ?? target);
-  /** @param {v1.IngressPortJson | v1.PortConfigJson} port */
-  const formatPort = (port) => `port ${port.publishedPort ?? 'auto-assigned'} → ${port.targetPort}${port.protocol === 'UDP' ? '/udp' : ''}`;
-  const ports = [...(summary.ports ?? []).map(formatPort), ...(summary.hostPorts ?? []).map((port) => `${formatPort(port)}, on its nodes`)];
-  const details = [
-    ['Image', html`<code>${joinNonEmpty([container.image, shortDigest(container.pushedImage)], ' ')}</code>`],
-    ['Ports', ports.join('\n')],
-    ['Networks', networks?.join(', ') ?? 'none'],
-    ['Reservations', formatResources(resources?.reservations)],
-    ['Limits', formatResources(resources?.limits)],
-    ['Placement', joinNonEmpty([summary.global && 'each node', ...(placement?.constraints ?? [])], '\n')],
-    ['Mounts', container.mounts?.map((mount) => `${mount.source ?? enumLabel(mount.type)} at ${mount.target}`).join('\n')],
-    ['Secrets', container.secrets?.map((secret) => secret.secretName).join(', ')],
-    ['Configs', container.configs?.map((config) => config.configName).join(', ')],
-    ['Updates', spec.update && formatUpdatePolicy(spec.update).replaceAll(' · ', '\n')],
-    ['If an update fails', spec.update?.failureAction && FAILURE_ACTION_LABELS[spec.update.failureAction]],
-    ['Labels', formatLabels(spec.labels)],
-  ];
-  return html`<${Section} title="Configuration"><${DetailList} details=${details} sheet /><//>`;
 }

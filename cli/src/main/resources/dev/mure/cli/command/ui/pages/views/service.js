@@ -6,6 +6,7 @@ import { ActionButton } from '../actions/button.js';
 import { call } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { useQuery, useService, useUsage } from '../cluster/hooks.js';
+import { runRange } from '../cluster/log.js';
 import { Logs } from '../components/logs.js';
 import { Loading, NotFound, PageHeader, Problems } from '../components/panels.js';
 import {
@@ -22,9 +23,10 @@ import {
 import { html, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
 import { Domains } from './domains.js';
-import { Revisions, Settings } from './revisions.js';
+import { Revisions } from './revisions.js';
 import { Rollout, Slots } from './rollout.js';
 import { Runs } from './runs.js';
+import { Settings, Variables } from './settings.js';
 import { Tasks } from './tasks.js';
 import { Traffic } from './traffic.js';
 
@@ -65,9 +67,11 @@ function ServiceActions({ snapshot: { summary, service } }) {
 function ServiceDetails({ snapshot }) {
   const { service, summary, rollout, course, tasks } = snapshot;
   const id = summary.id ?? '';
-  const [shownLog, setShownLog] = useState(/** @type {{task?: {id: string, name: string}, revision?: string}} */ ({}));
+  const [shownLog, setShownLog] = useState(/** @type {{task?: {id: string, name: string}, revision?: string, run?: string}} */ ({}));
   /** @param {{id: string, name: string}} task */
   const showTaskLog = (task) => setShownLog({ task });
+  /** @param {string} run */
+  const showRunLog = (run) => setShownLog({ run });
   const usage = useUsage({ service: id }, tasks.length);
   const explainResponse = useQuery(
     (signal) => (summary.moreExplanations ? call('Explain', { subjects: [id], skipMeasuring: true }, signal) : undefined),
@@ -89,17 +93,19 @@ function ServiceDetails({ snapshot }) {
             ? html`<${Rollout} view=${rollout} course=${course} cells=${summary.cells} />`
             : tasks.length > 0 && html`<${Slots} tasks=${tasks} cells=${summary.cells} />`
         }
-        ${service.scheduleStatus && html`<${Runs} schedule=${service.spec?.schedule} status=${service.scheduleStatus} />`}
+        ${service.scheduleStatus && html`<${Runs} schedule=${service.spec?.schedule} status=${service.scheduleStatus} onShowLog=${showRunLog} />`}
         ${domains?.some((domain) => domain.target) && html`<${Traffic} id=${id} currentRevision=${summary.revision} verdict=${finalVerdict} />`}
-        <${Logs} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${shownLog.task}
-          selectedRevision=${shownLog.revision} onShowAll=${() => setShownLog({})} />
-        <${Tasks} id=${id} tasks=${tasks} usage=${usage} onShowLog=${showTaskLog} />
+        <${Logs} name=${summary.name} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${shownLog.task}
+          selectedRevision=${shownLog.revision} selectedRun=${runRange(service.scheduleStatus?.runs ?? [], shownLog.run)}
+          onShowAll=${() => setShownLog({})} />
+        <${Tasks} id=${id} stack=${summary.stack} tasks=${tasks} usage=${usage} onShowLog=${showTaskLog} />
       </div>
       <div>
         ${domains && html`<${Domains} id=${id} domains=${domains} />`}
         <${Revisions} service=${service} summary=${summary} onShowTaskLog=${showTaskLog}
           onShowLog=${(/** @type {string} */ revision) => setShownLog({ revision })} />
         <${Settings} spec=${service.spec} summary=${summary} />
+        <${Variables} container=${service.spec?.task?.container} />
       </div>
     </div>`;
 }

@@ -9,13 +9,15 @@ import { Legend } from '../components/cells.js';
 import { Logs } from '../components/logs.js';
 import { DetailList, Loading, NotFound, PageHeader, Problems, Section } from '../components/panels.js';
 import { ServiceRow } from '../components/rows.js';
-import { formatAge, formatBuild, formatRunningTasks, joinNonEmpty, pluralize } from '../format.js';
+import { formatAge, formatBuild, formatRunningTasks, joinNonEmpty, pluralize, shortImage } from '../format.js';
 import { html, useContext } from '../preact.js';
+import { countTasks, isStopped, nameInStack } from '../services.js';
 
 /** @param {v1.StackViewJson} stack @param {v1.ServiceSummaryJson[]} stackServices */
 function stackHeading({ name, state, services = [] }, stackServices) {
   const done = `${services.filter((item) => !item.progress).length} of ${pluralize(services.length, 'service')}`;
   const broken = stackServices.filter((item) => item.group === 'GROUP_BROKEN').length;
+  const stopped = stackServices.filter(isStopped).length;
   switch (state) {
     case 'ROLLOUT_STATE_UPDATING':
       return `${name} is being deployed: ${done}`;
@@ -28,19 +30,24 @@ function stackHeading({ name, state, services = [] }, stackServices) {
     case 'ROLLOUT_STATE_ROLLBACK_COMPLETED':
       return `${name} was rolled back`;
     default:
-      return broken ? `${name} has ${pluralize(broken, 'broken service')}` : `${name} runs ${pluralize(services.length, 'service')}`;
+      if (broken) return `${name} has ${pluralize(broken, 'broken service')}`;
+      if (stopped && stopped >= services.length) return `${name} is stopped`;
+      return joinNonEmpty([
+        `${name} runs ${pluralize(services.length - stopped, 'service')}`,
+        stopped && `${pluralize(stopped, 'is', 'are')} stopped`,
+      ]);
   }
 }
 
-/** @param {{step: v1.StackServiceViewJson, service?: v1.ServiceSummaryJson, position: number}} props */
-function Step({ step, service, position }) {
+/** @param {{stack: string, step: v1.StackServiceViewJson, service?: v1.ServiceSummaryJson, position: number}} props */
+function Step({ stack, step, service, position }) {
   const statusText = step.goes
     ? 'being removed'
     : (step.progress === 'WAITING' || step.progress === 'FAILED') && (step.message ?? 'waiting to be deployed');
   if (service) return html`<${ServiceRow} service=${service} position=${position} statusText=${statusText} />`;
   return html`
     <li class="row" data-service=${step.name}>
-      <span class="name"><span class="position">${position}</span>${step.name}</span>
+      <span class="name"><span class="position">${position}</span>${nameInStack({ name: step.name, stack })}</span>
       <span class="kind">${step.goes ? 'removed' : 'not created yet'}</span><span class="count" />
       <div class="status"><p>${step.message}</p></div>
     </li>`;
@@ -64,7 +71,7 @@ function Deployments({ name, index }) {
     <${Section} title="Deployments" note="newest first">
       <ol class="sheet revisions">
         ${data.deployments.map(({ deployment = {}, current, failedRequests, unavailable, changes }) => {
-          const { number, outcome = 'IN_PROGRESS', author, commit, message, startedAt, keptServices } = deployment;
+          const { number, outcome = 'IN_PROGRESS', author, commit, message, startedAt, keptServices, images, error } = deployment;
           const kept = keptServices && `kept ${keptServices.join(' and ')}`;
           const marks = [OUTCOME_LABELS[outcome], current && 'current', kept, failedRequests && 'failed its requests'];
           const rollBack = () => openDialog({ kind: 'ROLL_BACK_STACK', target: name, deployment: number });
@@ -75,6 +82,8 @@ function Deployments({ name, index }) {
                 <small>${formatAge(startedAt, wallNow())}</small>
               </p>
               ${message && html`<q class="release" dir="auto">${message}</q>`}
+              ${images && html`<code class="muted">${images.map((image) => shortImage(image)).join(', ')}</code>`}
+              ${error && html`<p class="error">${error}</p>`}
               ${changes && html`<ul class="changes">${changes.map((line) => html`<li>${line.replaceAll(' -> ', ' → ')}</li>`)}</ul>`}
               <div>
                 <span class="muted">${joinNonEmpty([author, formatBuild({ commit })], ' · ')}</span>
@@ -104,10 +113,8 @@ export function StackPage({ name }) {
   if (!snapshot || !stack) return html`<${Loading} />`;
   const steps = stack.services ?? [];
   const stackServices = snapshot.services.filter((service) => service.stack === name);
-  const [healthy, desired] = [
-    steps.reduce((sum, item) => sum + (item.goodTasks ?? 0), 0),
-    steps.reduce((sum, item) => sum + (item.desiredTasks ?? 0), 0),
-  ];
+  const { running, desired } = countTasks(steps, stackServices);
+  const loggingTasks = steps.reduce((sum, item) => sum + (item.desiredTasks ?? 0), 0);
   const urgency = stack.failure ? 'URGENCY_BROKEN' : 'URGENCY_WAITS';
   const { message: summary, warnings, advice, failure } = stack;
   const problems = summary ? [{ name, summary, details: warnings, step: advice, lastOutput: failure?.lastOutput, urgency }] : [];
@@ -120,7 +127,7 @@ export function StackPage({ name }) {
     : [['By', 'a Docker client']];
   const dependencies = steps.map((item) => [item.name, item.dependsOn && `after ${joinNonEmpty(item.dependsOn)}`]);
   return html`
-    <${PageHeader} breadcrumbs=${html`<a href="#/">Stacks</a> / ${name}`} title=${stackHeading(stack, stackServices)} subtitle="${formatRunningTasks(healthy, desired)}.">
+    <${PageHeader} breadcrumbs=${html`<a href="#/">Stacks</a> / ${name}`} title=${stackHeading(stack, stackServices)} subtitle="${formatRunningTasks(running, desired)}.">
       ${stack.canRollBack && html`<${ActionButton} action=${{ kind: 'ROLL_BACK_STACK', target: name }} />`}
     <//>
     <div class="columns">
@@ -128,10 +135,10 @@ export function StackPage({ name }) {
         <${Problems} explanations=${problems} subjectName=${name} />
         <${Section} title="Services" note="in deployment order">
           <ol class="sheet">
-            ${steps.map((step, index) => html`<${Step} key=${step.name} step=${step} service=${stackServices.find((item) => item.name === step.name)} position=${index + 1} />`)}
+            ${steps.map((step, index) => html`<${Step} key=${step.name} stack=${name} step=${step} service=${stackServices.find((item) => item.name === step.name)} position=${index + 1} />`)}
           </ol>
         <//>
-        <${Logs} selector=${{ stack: name }} taskCount=${desired} />
+        <${Logs} name=${name} selector=${{ stack: name }} taskCount=${loggingTasks} />
       </div>
       <div>
         <${Section} title="Last deployment"><${DetailList} details=${details} sheet /><//>

@@ -5,28 +5,32 @@ import { wallNow } from '../cluster/clock.js';
 import { AppContext, useQuery } from '../cluster/hooks.js';
 import { Cell } from '../components/cells.js';
 import { Panel } from '../components/panels.js';
-import { enumLabel, formatAge, formatNumber, formatResources, taskName } from '../format.js';
+import { enumLabel, formatAge, formatNumber, formatResources, joinNonEmpty, taskName } from '../format.js';
 import { html, useContext, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
+import { nameInStack } from '../services.js';
 
 const PAGE_SIZE = 50;
 
 /** @typedef {(task: {id: string, name: string}) => void} ShowLog */
 
-/** @param {{view: v1.TaskViewJson, used?: v1.UsageJson, onShowLog: ShowLog}} props */
-function TaskRow({ view, used, onShowLog }) {
+/** @param {{view: v1.TaskViewJson, stack?: string, used?: v1.UsageJson, onShowLog: ShowLog}} props */
+function TaskRow({ view, stack, used, onShowLog }) {
   const { isAdmin } = useContext(AppContext);
   const { id = '', nodeId, revision, status = {} } = view.task ?? {};
   const name = taskName(view);
-  const isRunning = status.state === 'TASK_STATE_RUNNING' && !view.lost;
+  // A starting task's container runs already, and waits for its health check or its port.
+  const lastCheck = status.container?.lastCheck;
+  const isRunning = (status.state === 'TASK_STATE_RUNNING' || status.state === 'TASK_STATE_STARTING') && !view.lost;
   return html`
     <tr data-task=${id} class=${view.cell ? '' : 'muted'}>
-      <th scope="row"><${Cell} cell=${view.cell} />${name}</th>
+      <th scope="row"><${Cell} cell=${view.cell} />${nameInStack({ name, stack })}</th>
       <td>${nodeId && html`<a href=${routeTo('nodes', nodeId)}>${view.nodeName ?? nodeId}</a>`}</td>
       <td class="wide">${revision}</td>
       <td>
         ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
         ${(status.error || view.trouble) && html`<p class="error">${status.error || view.trouble}</p>`}
+        ${lastCheck && html`<p class="muted">last check: ${joinNonEmpty([lastCheck.outcome, lastCheck.output], ': ')}</p>`}
         ${status.container?.killedAfter && html`<p class="muted">${status.message}</p>`}
       </td>
       <td class="wide muted">${formatResources(used)}</td>
@@ -37,8 +41,8 @@ function TaskRow({ view, used, onShowLog }) {
     </tr>`;
 }
 
-/** @param {{id: string, tasks: v1.TaskViewJson[], usage?: v1.GetUsageResponseJson, onShowLog: ShowLog}} props */
-export function Tasks({ id, tasks, usage, onShowLog }) {
+/** @param {{id: string, stack?: string, tasks: v1.TaskViewJson[], usage?: v1.GetUsageResponseJson, onShowLog: ShowLog}} props */
+export function Tasks({ id, stack, tasks, usage, onShowLog }) {
   const [showHistory, setShowHistory] = useState(false);
   const [limit, setLimit] = useState(PAGE_SIZE);
   const history = useQuery(
@@ -62,7 +66,7 @@ export function Tasks({ id, tasks, usage, onShowLog }) {
           </tr>
         </thead>
         <tbody>
-          ${all.slice(0, limit).map((view) => html`<${TaskRow} key=${view.task?.id} view=${view} used=${usageByTask.get(view.task?.id)} onShowLog=${onShowLog} />`)}
+          ${all.slice(0, limit).map((view) => html`<${TaskRow} key=${view.task?.id} view=${view} stack=${stack} used=${usageByTask.get(view.task?.id)} onShowLog=${onShowLog} />`)}
         </tbody>
       </table>
       ${all.length > limit && html`<button class="quiet" onClick=${() => setLimit(2 * limit)}>Show more</button>`}

@@ -34,6 +34,7 @@ import dev.mure.cli.command.volume.VolumeCommands;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Installation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -139,6 +140,20 @@ final class CommandTree {
         return tree.root;
     }
 
+    /** Returns the two most common commands whose last word is the given one, for example {@code mure service logs}. */
+    static List<String> commandsNamed(String word) {
+        List<String> commands = new ArrayList<>();
+        for (String noun : NOUNS) {
+            CommandGroup group = group(noun);
+            if (noun.equals(word)) {
+                commands.addFirst(NAME + ' ' + noun);
+            } else if (group != null && !noun.equals("lab") && group.verb(word) != null) {
+                commands.add(NAME + ' ' + noun + ' ' + word);
+            }
+        }
+        return commands.stream().limit(2).toList();
+    }
+
     CommandLine root() {
         return root;
     }
@@ -175,7 +190,7 @@ final class CommandTree {
             case "run" -> new RunOneOffCommand();
             case "forward" -> new ForwardCommand();
             case "demo" -> new DemoCommand(CommandTree::run);
-            case "completion" -> new CompletionCommand(CommandTree::complete);
+            case "completion" -> new CompletionCommand(CommandTree::complete, words -> forArguments(words).root);
             case "explain" -> new ExplainCommand();
             case "events" -> new EventsCommand();
             case "top" -> new TopCommand();

@@ -1,9 +1,11 @@
 package dev.mure.cli;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.names.NameHints;
+import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.stack.RefusalText;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.BrokenPipeException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
@@ -14,6 +16,7 @@ import dev.mure.cli.process.RandomIds;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.StandardStream;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.client.transport.Code;
 import dev.mure.docker.text.NameSuggestion;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
@@ -30,6 +33,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point of the CLI. */
 public final class Mure {
+    /** The flags with which {@code docker compose} takes a file. */
+    private static final List<String> COMPOSE_FILE_FLAGS = List.of("-f", "--file");
+
     private final CliEnvironment environment;
 
     public Mure(CliEnvironment environment) {
@@ -85,10 +91,7 @@ public final class Mure {
                         "'" + arguments.getFirst() + "' is a separate program: start it with the launcher bin/mure");
             }
             ParseResult root = tree.root().parseArgs(arguments.toArray(new String[0]));
-            ParseResult leaf = root;
-            while (leaf.hasSubcommand()) {
-                leaf = leaf.subcommand();
-            }
+            ParseResult leaf = root.asCommandLineList().getLast().getParseResult();
             command = leaf.commandSpec();
             return run(tree.command(), root, leaf);
         } catch (ParameterException e) {
@@ -113,9 +116,17 @@ public final class Mure {
             environment.out().append(leaf.commandSpec().commandLine().getUsageMessage());
             return ExitCode.OK;
         }
-        List<String> hosts = root.matchedOptionValue("--host", List.of());
-        return command.run(new Invocation(new Flags(leaf), hosts == null ? List.of() : hosts,
-                root.matchedOptionValue("--context", null), environment));
+        Invocation invocation = Invocation.of(root, leaf, environment);
+        try {
+            return command.run(invocation);
+        } catch (ControlApiException e) {
+            List<String> arguments = invocation.flags().arguments();
+            if (e.code() != Code.NOT_FOUND || arguments.isEmpty()) {
+                throw e;
+            }
+            throw new CommandException(e.exitCode(), e.getMessage()
+                    + NameHints.of(e, invocation.client(), NameKind.at(leaf.commandSpec(), 0), arguments.getFirst()));
+        }
     }
 
     /** Prints the error as one line. A usage error also refers to the command's help. */
@@ -162,12 +173,30 @@ public final class Mure {
             boolean misplaced = command.getParent() != null
                     && (flag.equals("--host") || flag.equals("-H") || flag.equals("--context") || flag.equals("-c"));
             return "unknown flag: " + flag
-                    + (misplaced ? " (it goes before the command: mure " + flag + " VALUE COMMAND)" : "");
+                    + (misplaced
+                            ? " (it goes before the command: mure " + flag + " VALUE COMMAND)"
+                            : didYouMean(nearFlags(command.getCommandSpec(), flag)));
         }
         if (command.getSubcommands().isEmpty()) {
             return "unexpected argument \"" + first + "\"";
         }
-        String suggestion = NameSuggestion.of(first, command.getSubcommands().keySet());
-        return "unknown command '" + first + "'" + (suggestion == null ? "" : " (did you mean '" + suggestion + "'?)");
+        // An exact name elsewhere is more likely than a typo.
+        List<String> near = CommandTree.commandsNamed(first);
+        String sibling = NameSuggestion.of(first, command.getSubcommands().keySet());
+        return "unknown command '" + first + "'"
+                + didYouMean(near.isEmpty() && sibling != null ? List.of(sibling) : near);
+    }
+
+    private static List<String> nearFlags(CommandSpec command, String flag) {
+        if (COMPOSE_FILE_FLAGS.contains(flag) && command.findOption("--compose-file") != null) {
+            return List.of("-c");
+        }
+        String nearest = NameSuggestion.of(flag, command.options().stream().filter(option -> !option.hidden())
+                .map(OptionSpec::longestName).toList());
+        return nearest == null ? List.of() : List.of(nearest);
+    }
+
+    private static String didYouMean(List<String> choices) {
+        return choices.isEmpty() ? "" : " (did you mean '" + String.join("' or '", choices) + "'?)";
     }
 }

@@ -1,10 +1,13 @@
 package dev.mure.cli.command;
 
+import dev.mure.cli.command.names.NameHints;
+import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Runs a command such as {@code rm} for each of its arguments, and continues if the managers reject one. */
 public final class EachArgument {
@@ -27,7 +30,10 @@ public final class EachArgument {
                     throw e;
                 }
                 if (e.code() != Code.NOT_FOUND || !ignoreMissing) {
-                    invocation.warn(List.of(String.valueOf(e.getMessage())));
+                    List<NameKind> kinds =
+                            Stream.of(NameKind.values()).filter(kind -> label.equals(kind.name())).toList();
+                    invocation.warn(List.of(e.getMessage()
+                            + NameHints.of(e, invocation.client(), kinds, argument)));
                     exitCode = ExitCode.FAILURE;
                 }
             }

@@ -71,6 +71,13 @@ public final class Flags {
         return flags;
     }
 
+    Flags with(String name) {
+        Flags extended = new Flags(arguments);
+        extended.given.putAll(given);
+        extended.given.put(name, true);
+        return extended;
+    }
+
     /** Returns true if the flag is present. */
     public boolean has(String name) {
         return given.containsKey(name);

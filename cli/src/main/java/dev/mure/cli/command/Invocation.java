@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Scanner;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ParseResult;
 
 /** One run of a command: its flags, its environment and its client for the managers. */
 public final class Invocation {
@@ -35,8 +36,20 @@ public final class Invocation {
         this.environment = environment;
     }
 
+    /** @param leaf the result for the last command name in the arguments */
+    public static Invocation of(ParseResult root, ParseResult leaf, CliEnvironment environment) {
+        List<String> hosts = root.matchedOptionValue("--host", List.of());
+        return new Invocation(new Flags(leaf), hosts == null ? List.of() : hosts,
+                root.matchedOptionValue("--context", null), environment);
+    }
+
     public Flags flags() {
         return flags;
+    }
+
+    /** Returns the invocation with one more boolean flag, for a command that is short for another. */
+    public Invocation withFlag(String name) {
+        return new Invocation(flags.with(name), hosts, context, environment);
     }
 
     public CliEnvironment environment() {

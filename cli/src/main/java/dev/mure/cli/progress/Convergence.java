@@ -10,7 +10,6 @@ import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.OutcomeTracker;
 import dev.mure.client.outcome.SlotCounts;
 import dev.mure.features.ProtoTime;
-import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ScheduleText;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
@@ -46,7 +45,7 @@ public final class Convergence {
     private String rollbackReason = "";
     private boolean sawUpdate;
     private final List<String> crashOutput = new ArrayList<>();
-    private final WaitReasonTracker waitReasons = new WaitReasonTracker();
+    private final ServiceWaits waits = new ServiceWaits();
 
     /**
      * @param name the service name as the user typed it
@@ -71,17 +70,12 @@ public final class Convergence {
         }
         allRunning = allConverged;
         RolloutState state = CurrentRollout.state(progress.getService());
-        long untilKill = progress.getAwaitedKillClockMillis() - progress.getClockMillis();
-        waitReasons.observe(isStopping(progress)
-                ? List.of("tasks are stopping; they are killed in " + GoDuration.formatRemaining(untilKill)
-                        + " at the latest")
-                : progress.getRollout().getWaitingForList(), nowNanos);
-        // A rollout reports its own failure.
-        if (progress.hasCrashedTask() && !CurrentRollout.isInProgress(progress.getService())) {
-            TaskView crashed = progress.getCrashedTask();
+        waits.observe(progress, nowNanos);
+        // A rollback reports its own failure, and that of the update.
+        if (progress.hasCrashedTask() && state != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             crashOutput.clear();
-            crashOutput.add("last output of " + SlotPhases.name(crashed) + " on " + crashed.getNodeName() + ":");
-            crashed.getTask().getStatus().getLastOutputList().forEach(line -> crashOutput.add("  | " + line));
+            crashOutput.addAll(CrashReport.of(progress.getCrashedTask()));
+            crashOutput.add(CrashReport.logHint(serviceName()));
         }
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             // The command that requests a rollback has already named the target.
@@ -166,7 +160,11 @@ public final class Convergence {
             return List.of("roll back with 'mure rollout abort " + name + "', judge again with 'mure rollout resume "
                     + name + "', overrule with 'mure rollout promote " + name + "'");
         }
-        return FailureReport.of(serviceName(), rollout.getFailure());
+        List<String> lines = new ArrayList<>(FailureReport.of(serviceName(), rollout.getFailure()));
+        if (rollout.getFailure().getLastOutputCount() > 0) {
+            lines.add(CrashReport.logHint(serviceName()));
+        }
+        return lines;
     }
 
     /** Returns the warning about an update that succeeded although tasks failed; empty otherwise. */
@@ -214,14 +212,16 @@ public final class Convergence {
                         : "overall progress: ") + count + " tasks";
         boolean inProgress = CurrentRollout.isInProgress(latest.getService());
         Verification verification = verification(latest, nowNanos);
+        long clockMillis = latest.getClockMillis() + (nowNanos - latestNanos) / 1_000_000;
         // The verification line already shows that tasks are being monitored.
-        boolean showWaitReasons =
-                (inProgress || isStopping(latest)) && !(verification instanceof ProgressSnapshot.Waiting);
+        boolean showWaits = !(verification instanceof ProgressSnapshot.Waiting);
         return new ProgressSnapshot(rollbackReason, overall,
                 slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(latest, slots),
-                slots > MAX_SLOT_LINES ? List.of(SlotPhases.summary(latest)) : SlotPhases.of(latest),
+                slots > MAX_SLOT_LINES
+                        ? List.of(SlotPhases.summary(latest))
+                        : waits.phases(latest, clockMillis, nowNanos),
                 evaluate(nowNanos) instanceof ConvergenceResult.Pending ? crashOutput : List.of(),
-                showWaitReasons ? waitReasons.lines(nowNanos) : List.of(),
+                showWaits ? waits.listed(latest, clockMillis, nowNanos) : List.of(),
                 inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
                 verification);
     }

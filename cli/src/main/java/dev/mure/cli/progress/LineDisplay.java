@@ -6,9 +6,11 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Prints one line per relevant change, for files and pipes. */
@@ -44,11 +46,16 @@ public final class LineDisplay implements ProgressDisplay {
         if (previous == null || !previous.overall().equals(snapshot.overall())) {
             lines.add(snapshot.overall());
         }
-        List<String> phases = printedPhases.values().stream().map(Phase::line).toList();
-        for (String reason : snapshot.waitingFor()) {
-            if (!WaitReason.isAmong(reason, phases)
-                    && (previous == null || !WaitReason.isAmong(reason, previous.waitingFor()))) {
-                lines.add("waiting: " + reason);
+        Set<String> printed = new HashSet<>();
+        printedPhases.values().forEach(phase -> printed.add(phase.key()));
+        if (previous != null) {
+            previous.waitingFor().forEach(wait -> printed.add(wait.key()));
+        }
+        int linesBeforeWaits = lines.size();
+        for (Wait wait : snapshot.waitingFor()) {
+            boolean stray = wait.standsForOmitted() && lines.size() == linesBeforeWaits;
+            if (!printed.contains(wait.key()) && !stray) {
+                lines.add("waiting: " + wait.line());
             }
         }
         if (shouldPrintEstimate(snapshot.remaining(), previous == null ? Optional.empty() : previous.remaining())) {

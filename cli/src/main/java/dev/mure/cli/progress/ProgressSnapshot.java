@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param verification the state of the monitoring that starts once all tasks are running
  */
 public record ProgressSnapshot(String rollbackReason, String overall, List<SlotLine> slots, List<Phase> phases,
-        List<String> crashOutput, List<String> waitingFor, Optional<Duration> remaining, Verification verification) {
+        List<String> crashOutput, List<Wait> waitingFor, Optional<Duration> remaining, Verification verification) {
     public ProgressSnapshot {
         slots = List.copyOf(slots);
         phases = List.copyOf(phases);

@@ -1,11 +1,15 @@
 package dev.mure.cli.progress;
 
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Lines on a terminal that are redrawn in place. */
 public final class RedrawnLines {
     private static final String ERASE_LINE = "\033[2K";
+    private static final String INDENT = "    ";
+    /** Lines that have scrolled off the screen cannot be redrawn. */
+    private static final int MAX_ROWS = 3;
 
     private final PrintStream out;
     private final int columns;
@@ -39,6 +43,22 @@ public final class RedrawnLines {
         drawn = lines;
         out.append(text);
         out.flush();
+    }
+
+    /** Breaks a line between words, so that its end is not truncated unless it is very long. */
+    public List<String> wrap(String line) {
+        List<String> rows = new ArrayList<>();
+        String rest = line;
+        while (rows.size() < MAX_ROWS - 1 && rest.length() >= columns) {
+            int space = rest.lastIndexOf(' ', columns - 1);
+            if (space < INDENT.length()) {
+                break;
+            }
+            rows.add(rest.substring(0, space).stripTrailing());
+            rest = INDENT + rest.substring(space + 1);
+        }
+        rows.add(rest);
+        return rows;
     }
 
     private String truncate(String line) {

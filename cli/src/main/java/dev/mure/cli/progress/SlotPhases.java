@@ -4,39 +4,21 @@ import dev.mure.cli.format.TaskProblemText;
 import dev.mure.cli.progress.ProgressSnapshot.Phase;
 import dev.mure.client.outcome.SlotCounts;
 import dev.mure.spec.HealthChecks;
-import dev.mure.v1.RolloutView;
 import dev.mure.v1.RolloutWait;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import dev.mure.v1.TaskView;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /** Describes the phases of a service's slots in sentences. */
 final class SlotPhases {
     private SlotPhases() {}
-
-    /** Returns the rollout's wait for each slot, or else the state of its task. Omits slots whose turn has not come. */
-    static List<Phase> of(ServiceProgress progress) {
-        Map<Integer, Phase> phases = new TreeMap<>();
-        for (TaskView view : progress.getTasksList()) {
-            if (view.getUpToDate()) {
-                String line = name(view) + describe(progress, view);
-                phases.put(view.getTask().getSlot(), new Phase(view.getTask().getSlot(), line, line));
-            }
-        }
-        RolloutView rollout = progress.getRollout();
-        for (int i = 0; i < Math.min(rollout.getWaitsCount(), rollout.getWaitingForCount()); i++) {
-            RolloutWait wait = rollout.getWaits(i);
-            if (wait.getSlot() > 0) {
-                phases.put(wait.getSlot(), new Phase(wait.getSlot(), wait.getWords(), rollout.getWaitingFor(i)));
-            }
-        }
-        return List.copyOf(phases.values());
-    }
 
     /** Counts the slots by their state, and adds the first problem. */
     static Phase summary(ServiceProgress progress) {
@@ -65,26 +47,50 @@ final class SlotPhases {
         return view.getServiceName() + "." + (view.getGlobal() ? node : view.getTask().getSlot());
     }
 
-    private static String describe(ServiceProgress progress, TaskView view) {
+    /** Returns the wait of a task that is on its way to running, and has no problem. */
+    static Optional<RolloutWait> waitOf(ServiceProgress progress, TaskView view) {
+        if (!TaskProblemText.describe(view).isEmpty()) {
+            return Optional.empty();
+        }
+        TaskStatus status = view.getTask().getStatus();
+        String lastResult = HealthChecks.describeLastResult(status);
+        boolean checked = !lastResult.isEmpty()
+                || HealthChecks.isDefined(progress.getService().getSpec().getTask().getContainer().getHealth());
+        return switch (status.getState()) {
+            case TASK_STATE_NEW, TASK_STATE_PENDING -> wait(view, Gate.NODE, "waits for a node" + onNode(view));
+            case TASK_STATE_ASSIGNED, TASK_STATE_ACCEPTED, TASK_STATE_PREPARING, TASK_STATE_READY ->
+                    view.getAwaitedKillClockMillis() > 0
+                            ? wait(view, Gate.OLD_TASK, "waits for an old task before it starts" + onNode(view))
+                            : wait(view, Gate.PREPARATION, "is being prepared" + onNode(view));
+            case TASK_STATE_STARTING -> checked
+                    ? wait(view, Gate.HEALTH_CHECK, "waits for its health check" + onNode(view) + lastResult)
+                    : wait(view, Gate.START, "is starting" + onNode(view));
+            default -> Optional.empty();
+        };
+    }
+
+    private static Optional<RolloutWait> wait(TaskView view, Gate gate, String words) {
+        return Optional.of(RolloutWait.newBuilder().setSlot(view.getTask().getSlot()).setGate(gate)
+                .setWords(name(view) + ' ' + words).build());
+    }
+
+    /** Describes a task that has no {@linkplain #waitOf wait}. */
+    static String describe(TaskView view) {
         Task task = view.getTask();
-        String onNode = view.getNodeName().isEmpty() ? "" : " on " + view.getNodeName();
         String problem = TaskProblemText.describe(view);
         if (!problem.isEmpty()) {
             // The problem of a restart is its predecessor's, which may have run on another node.
             boolean restarts = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
-            return (restarts ? " waits to restart" : "") + onNode + ": " + problem;
+            return name(view) + (restarts ? " waits to restart" : "") + onNode(view) + ": " + problem;
         }
-        boolean checked = HealthChecks.isDefined(progress.getService().getSpec().getTask().getContainer().getHealth());
-        return switch (task.getStatus().getState()) {
-            case TASK_STATE_NEW, TASK_STATE_PENDING -> " waits for a node";
-            case TASK_STATE_ASSIGNED, TASK_STATE_ACCEPTED, TASK_STATE_PREPARING, TASK_STATE_READY ->
-                    view.getAwaitedKillClockMillis() > 0
-                            ? " waits for an old task before it starts"
-                            : " is being prepared";
-            case TASK_STATE_STARTING -> checked ? " waits for its health check" : " is starting";
+        return name(view) + switch (task.getStatus().getState()) {
             case TASK_STATE_RUNNING -> SlotCounts.isActive(view) ? " runs" : " is stopping";
             case TASK_STATE_COMPLETE -> " has completed";
             default -> " has stopped";
-        } + onNode;
+        } + onNode(view);
+    }
+
+    private static String onNode(TaskView view) {
+        return view.getNodeName().isEmpty() ? "" : " on " + view.getNodeName();
     }
 }

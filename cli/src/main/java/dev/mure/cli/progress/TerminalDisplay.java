@@ -10,6 +10,8 @@ public final class TerminalDisplay implements ProgressDisplay {
     private static final int STATE_WIDTH = 9;
     private static final int MAX_BAR_WIDTH = 50;
     private static final int MIN_BAR_WIDTH = 10;
+    /** Waits are wrapped only while a terminal of 24 rows has room, because lines that scroll off cannot be redrawn. */
+    private static final int MAX_ROWS = 23;
 
     private final RedrawnLines screen;
     private final int columns;
@@ -30,7 +32,7 @@ public final class TerminalDisplay implements ProgressDisplay {
     private List<String> lines(ProgressSnapshot snapshot) {
         List<String> lines = new ArrayList<>();
         if (!snapshot.rollbackReason().isEmpty()) {
-            lines.add("rollback: " + snapshot.rollbackReason());
+            lines.addAll(screen.wrap("rollback: " + snapshot.rollbackReason()));
         }
         lines.add(snapshot.overall());
         int idWidth = 0;
@@ -41,8 +43,11 @@ public final class TerminalDisplay implements ProgressDisplay {
             lines.add(slot.id() + ": " + formatSlot(slot, idWidth));
         }
         lines.addAll(snapshot.crashOutput());
-        for (String reason : snapshot.waitingFor()) {
-            lines.add("waiting: " + reason);
+        int spareRows = MAX_ROWS - lines.size() - snapshot.waitingFor().size();
+        for (Wait wait : snapshot.waitingFor()) {
+            List<String> rows = screen.wrap("waiting: " + wait.line());
+            spareRows -= rows.size() - 1;
+            lines.addAll(spareRows >= 0 ? rows : List.of("waiting: " + wait.line()));
         }
         snapshot.remaining().ifPresent(remaining -> lines.add("estimate: " + ProgressSnapshot.format(remaining)));
         String verify = ProgressSnapshot.format(snapshot.verification());
@@ -51,7 +56,7 @@ public final class TerminalDisplay implements ProgressDisplay {
         }
         String note = ProgressSnapshot.note(snapshot.verification());
         if (!note.isEmpty()) {
-            lines.add(note);
+            lines.addAll(screen.wrap(note));
         }
         return lines;
     }

@@ -59,8 +59,7 @@ class ConvergenceTest {
         assertThat(snapshot(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
                 List.of(new SlotLine("1/3", "running", 9, ""), new SlotLine("2/3", "preparing", 6, ""),
                         new SlotLine("3/3", "", 0, "")),
-                List.of(new Phase(1, "redis.1 runs on h1", "redis.1 runs on h1"),
-                        new Phase(2, "redis.2 is being prepared on h2", "redis.2 is being prepared on h2")),
+                List.of(new Phase(1, "redis.1 runs on h1", "redis.1 runs on h1")),
                 List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotStarted()));
     }
 

@@ -16,6 +16,7 @@ import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.Cell;
+import dev.mure.v1.LastCheck;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.TaskState;
@@ -62,10 +63,12 @@ class PipedProgressTest {
 
     @Test
     void printsALinePerChange() {
-        assertThat(show(TASK_STATE_PREPARING, ""))
-                .containsExactly("redis.1 is being prepared on h1", "overall progress: 0 out of 1 tasks");
+        assertThat(show(TASK_STATE_PREPARING, "")).containsExactly("overall progress: 0 out of 1 tasks");
+        assertThat(after(2)).isEmpty();
+        assertThat(after(1)).containsExactly("redis.1 is being prepared on h1");
         assertThat(show(TASK_STATE_READY, "")).isEmpty();
-        assertThat(show(TASK_STATE_STARTING, "")).containsExactly("redis.1 is starting on h1");
+        assertThat(show(TASK_STATE_STARTING, "")).isEmpty();
+        assertThat(after(3)).containsExactly("redis.1 is starting on h1");
         assertThat(show(TASK_STATE_RUNNING, "")).containsExactly("redis.1 runs on h1",
                 "overall progress: 1 out of 1 tasks", "verify: Waiting 5 seconds to verify that tasks are stable...");
         assertThat(after(1)).isEmpty();
@@ -85,16 +88,31 @@ class PipedProgressTest {
     }
 
     @Test
-    void printsTheWaitOfASlotAtOnceAndOnlyOnce() {
+    void printsTheWaitOfASlotAfterThreeSecondsAndOnlyOnce() {
         ServiceProgress.Builder update = progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, ""),
-                running(1, 2), running(2, 1)).toBuilder();
-        String wait = "redis.1 runs on h1, min-healthy";
-        update.getRolloutBuilder().addWaitingFor(wait + ": 9s left").addWaitsBuilder().setSlot(1).setWords(wait);
-        assertThat(show(update.build())).containsExactly(wait + ": 9s left", "overall progress: 1 out of 3 tasks");
-        assertThat(after(3)).isEmpty();
+                task(1, TASK_STATE_STARTING, ""), running(2, 1)).toBuilder().setClockMillis(1_000);
+        String wait = "redis.1 waits for the old task to stop";
+        update.getRolloutBuilder().addWaitsBuilder().setSlot(1).setWords(wait).setUntilClockMillis(10_000)
+                .setSuffix(" at most");
 
-        update.getRolloutBuilder().setWaitingFor(0, wait + ": 6s left");
-        assertThat(show(update.build())).isEmpty();
+        assertThat(show(update.build())).containsExactly("overall progress: 0 out of 3 tasks");
+        assertThat(after(3)).containsExactly(wait + ": 6s left at most");
+        assertThat(show(update.setClockMillis(5_000).build())).isEmpty();
+    }
+
+    @Test
+    void printsEachNewResultOfAStartingTasksCheckAtOnce() {
+        TaskView.Builder starting = task(1, TASK_STATE_STARTING, "").toBuilder();
+        LastCheck.Builder check = starting.getTaskBuilder().getStatusBuilder().getContainerBuilder()
+                .getLastCheckBuilder().setOutcome("status 503");
+        show(replicas(1, starting.build()).build());
+        assertThat(after(3)).containsExactly("redis.1 waits for its health check on h1 (last result: status 503)");
+
+        check.setOutcome("exit code 1").setOutput("no database");
+        assertThat(show(replicas(1, starting.build()).build()))
+                .containsExactly("redis.1 waits for its health check on h1 (last result: exit code 1: no database)");
+        new TerminalDisplay(out, 100).show(requireNonNull(convergence.snapshot(time.nanoTime())));
+        assertThat(bytes.toString(UTF_8)).contains("waiting: redis.1 waits for its health check on h1 (last result");
     }
 
     @Test
@@ -116,7 +134,8 @@ class PipedProgressTest {
     void showsTheOutputOfTheFirstCrashAndEndsWithTheLatest() {
         ServiceProgress.Builder crash = replicas(1).setCrashedTask(task(1, TASK_STATE_FAILED, ""));
         crash.getCrashedTaskBuilder().getTaskBuilder().getStatusBuilder().addLastOutput("first");
-        assertThat(show(crash.build())).startsWith("last output of redis.1 on h1:", "  | first");
+        assertThat(show(crash.build())).startsWith("last output of redis.1 on h1:", "  | first",
+                "the whole log: mure service logs redis");
 
         crash.getCrashedTaskBuilder().getTaskBuilder().getStatusBuilder().setLastOutput(0, "second");
         assertThat(show(crash.build())).isEmpty();
@@ -130,7 +149,7 @@ class PipedProgressTest {
     void saysThatTasksAreStillStopping() {
         assertThat(show(replicas(0).setClockMillis(1_000).setAwaitedKillClockMillis(31_000).build()))
                 .containsExactly("overall progress: 0 out of 0 tasks");
-        assertThat(after(6)).containsExactly("waiting: tasks are stopping; they are killed in 24s at the latest");
+        assertThat(after(6)).containsExactly("waiting: tasks are stopping: 24s left at most");
         assertThat(show(replicas(0).build())).containsExactly("verify: Service redis converged");
     }
 
@@ -141,5 +160,23 @@ class PipedProgressTest {
         assertThat(show(progress(1, SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "").toBuilder()
                 .setToRevision(1).build(), running(1, 1))))
                 .startsWith("rollback: update rolled back (target: revision 1)", "redis.1 runs on h1");
+    }
+
+    @Test
+    void manySlowStartsFitOnASmallTerminalAndLeaveNoStrayLines() {
+        TaskView[] tasks = new TaskView[15];
+        for (int i = 0; i < tasks.length; i++) {
+            TaskView.Builder starting = task(i + 1, TASK_STATE_STARTING, "").toBuilder();
+            starting.getTaskBuilder().getStatusBuilder().getContainerBuilder().getLastCheckBuilder()
+                    .setOutcome("exit code 1").setOutput("wget: can't connect to remote host: Connection refused");
+            tasks[i] = starting.build();
+        }
+        show(replicas(15, tasks).build());
+
+        assertThat(after(3)).hasSize(15).noneMatch(line -> line.startsWith("waiting: "));
+        bytes.reset();
+        new TerminalDisplay(out, 80).show(requireNonNull(convergence.snapshot(time.nanoTime())));
+        assertThat(bytes.toString(UTF_8)).contains("Connection refused");
+        assertThat(bytes.toString(UTF_8).split("\n")).hasSizeLessThan(24);
     }
 }

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ProgressDisplayTest {
@@ -72,7 +73,8 @@ class ProgressDisplayTest {
 
     private static ProgressSnapshot waiting(int secondsLeft, String... reasons) {
         return new ProgressSnapshot("", "overall progress: 1 out of 2 tasks", List.of(), List.of(), List.of(),
-                List.of(reasons), Optional.of(Duration.ofSeconds(secondsLeft)), new ProgressSnapshot.NotStarted());
+                Stream.of(reasons).map(Wait::ofOlderText).toList(), Optional.of(Duration.ofSeconds(secondsLeft)),
+                new ProgressSnapshot.NotStarted());
     }
 
     @Test
@@ -130,6 +132,17 @@ class ProgressDisplayTest {
                 \r\033[2Koverall progress: 1 out of 2 tasks
                 \r\033[2Kwaiting: delay: 8s left until the next slot
                 \r\033[2Kestimate: about 1m20s left
+                """);
+    }
+
+    @Test
+    void wrapsALongWaitSoThatItsEndIsVisible() {
+        new TerminalDisplay(out, 80).show(waiting(80,
+                "web.1 waits for its health check on h1 (last result: exit code 127: sh: curl: not found)"));
+
+        assertThat(takeOutput().replace("\r\033[2K", "")).contains("""
+                waiting: web.1 waits for its health check on h1 (last result: exit code 127:
+                    sh: curl: not found)
                 """);
     }
 }

@@ -133,8 +133,9 @@ class RolloutConvergenceTest {
                 .addAllWaitingFor(List.of("a\nb", "c", "d", "e", "f", "g", "h"));
         convergence.observe(blocked.build(), 0);
 
-        assertThat(snapshot(convergence, 2 * SECOND - 1).waitingFor()).isEmpty();
-        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f",
+        assertThat(snapshot(convergence, 3 * SECOND - 1).waitingFor()).isEmpty();
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).map(Wait::line).containsExactly("a b", "c", "d", "e",
+                "f",
                 "and 2 more");
         assertThat(snapshot(convergence, 10 * SECOND).remaining()).contains(Duration.ofSeconds(20));
         assertThat(snapshot(convergence, 40 * SECOND).remaining()).contains(Duration.ofSeconds(1));
@@ -146,20 +147,33 @@ class RolloutConvergenceTest {
     }
 
     @Test
-    void showsOnlyWaitReasonsThatPersist() {
+    void showsOnlyWaitsThatPersistAndCountsDown() {
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        ServiceProgress.Builder progress = progress(2, updating).toBuilder().setClockMillis(1_000);
+        progress.getRolloutBuilder().addWaitsBuilder().setSlot(1).setWords("redis.1 is starting on h1");
+        progress.getRolloutBuilder().addWaitsBuilder().setWords("delay").setUntilClockMillis(11_000)
+                .setSuffix(" until the next slot");
+        convergence.observe(progress.build(), 0);
+        progress.getRolloutBuilder().getWaitsBuilder(0).setSlot(2).setWords("redis.2 is starting on h1");
+        convergence.observe(progress.setClockMillis(2_000).build(), SECOND);
+
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).map(Wait::line)
+                .containsExactly("delay: 7s left until the next slot");
+        assertThat(snapshot(convergence, 4 * SECOND).waitingFor()).map(Wait::line)
+                .containsExactly("redis.2 is starting on h1", "delay: 6s left until the next slot");
+    }
+
+    @Test
+    void theCountdownInAnOlderManagersTextIsNoNewWait() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress = progress(2, updating).toBuilder();
-        progress.getRolloutBuilder().addWaitingFor("redis.1 is starting on h1")
-                .addWaitingFor("delay: 10s left until the next slot");
+        progress.getRolloutBuilder().addWaitingFor("canary: promoted in 1m1s if all its tasks stay healthy");
         convergence.observe(progress.build(), 0);
-        progress.getRolloutBuilder().clearWaitingFor().addWaitingFor("redis.2 is starting on h1")
-                .addWaitingFor("delay: 9s left until the next slot");
-        convergence.observe(progress.build(), SECOND);
+        progress.getRolloutBuilder().setWaitingFor(0, "canary: promoted in 59s if all its tasks stay healthy");
+        convergence.observe(progress.build(), 2 * SECOND);
 
-        assertThat(snapshot(convergence, 2 * SECOND).waitingFor())
-                .containsExactly("delay: 8s left until the next slot");
-        assertThat(snapshot(convergence, 4 * SECOND).waitingFor()).containsExactly("redis.2 is starting on h1",
-                "delay: 6s left until the next slot");
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).map(Wait::line)
+                .containsExactly("canary: promoted in 59s if all its tasks stay healthy");
     }
 
     @Test
@@ -173,7 +187,7 @@ class RolloutConvergenceTest {
         convergence.observe(progress.build(), 0);
 
         assertThat(snapshot(convergence, 2 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(2));
-        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).isEmpty();
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).isEmpty();
     }
 
     @Test
@@ -182,11 +196,12 @@ class RolloutConvergenceTest {
         ServiceProgress.Builder progress =
                 progress(2, updating, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2))
                         .toBuilder();
-        progress.getRolloutBuilder().addWaitingFor("redis.3 runs on h1, min-healthy: 30s left");
+        progress.getRolloutBuilder().addWaitsBuilder().setSlot(3).setWords("redis.3 runs on h1, min-healthy")
+                .setUntilClockMillis(progress.getClockMillis() + 30_000);
         convergence.observe(progress.build(), 0);
 
         assertThat(snapshot(convergence, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotStarted());
-        assertThat(snapshot(convergence, 3 * SECOND).waitingFor())
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).map(Wait::line)
                 .containsExactly("redis.3 runs on h1, min-healthy: 27s left");
     }
 

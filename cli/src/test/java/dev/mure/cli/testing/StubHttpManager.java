@@ -2,6 +2,7 @@ package dev.mure.cli.testing;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.mure.v1.Denial;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,6 +127,13 @@ public final class StubHttpManager implements AutoCloseable {
         return (out, _) -> send(out, status + " X", "application/json",
                 ("{\"code\":\"" + code + "\",\"details\":[{\"type\":\"x\"}],\"message\":\"" + message + "\"}")
                         .getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static Response denied(String message, Denial denial) {
+        return (out, _) -> send(out, "403 X", "application/json", """
+                {"code":"permission_denied","message":"%s","details":[{"type":"mure.v1.Denial","value":"%s"}]}"""
+                .formatted(message, Base64.getEncoder().withoutPadding().encodeToString(denial.toByteArray()))
+                .getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the error that a manager sends when quorum is lost. */

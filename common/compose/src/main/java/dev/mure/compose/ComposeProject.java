@@ -85,7 +85,8 @@ public final class ComposeProject {
     private final YamlValue fullDocument;
     private boolean omitsFileContent;
 
-    private ComposeProject(Input input, Map<String, FlagKeys> flagKeys, ErrorCollector errors) {
+    private ComposeProject(Input input, Map<String, FlagKeys> flagKeys, ErrorCollector errors,
+            WarningCollector warnings) {
         this.errors = errors;
         this.flagKeys = flagKeys;
         loader = new ComposeLoader(FlagKeys.of(flagKeys, SERVICES), errors);
@@ -93,8 +94,7 @@ public final class ComposeProject {
         ReadContext shellContext =
                 new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)),
                         input.interpolate(),
-                        new ComposeFileSystem(directory, new ExpansionBudget(), new HashSet<>()),
-                        new WarningCollector());
+                        new ComposeFileSystem(directory, new ExpansionBudget(), new HashSet<>()), warnings);
         List<YamlValue> documents =
                 input.files().stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
         String first = input.files().getFirst();
@@ -127,10 +127,15 @@ public final class ComposeProject {
      * @param flagKeys by top-level section
      */
     public static ComposeProject load(Input input, Map<String, FlagKeys> flagKeys) {
+        return load(input, flagKeys, new WarningCollector());
+    }
+
+    /** @param warnings receives the project's warnings, so that they can explain an error that ends the reading */
+    public static ComposeProject load(Input input, Map<String, FlagKeys> flagKeys, WarningCollector warnings) {
         ErrorCollector errors = new ErrorCollector();
         ComposeProject project;
         try {
-            project = new ComposeProject(input, flagKeys, errors);
+            project = new ComposeProject(input, flagKeys, errors, warnings);
         } catch (ComposeException e) {
             throw errors.toFatal(e);
         }

@@ -78,8 +78,8 @@ final class Interpolation {
             return '$' + name;
         }
         if (value.isEmpty()) {
-            // The warning omits the name, because it may be part of a password.
-            context.warnings().add(location,
+            // The name may be part of a password, except in an image.
+            context.warnings().addUnset(location, location.key().equals("image") ? name : "after a $",
                     "the variable after a $ is not set and counts as empty: set it, or write $$ for a dollar sign");
         }
         return value.orElse("");
@@ -103,7 +103,7 @@ final class Interpolation {
                             + ": set it in the shell or in .env");
         }
         if (used && value.isEmpty() && operator.isEmpty()) {
-            context.warnings().add(location, "the variable " + name + " is not set and counts as empty");
+            context.warnings().addUnset(location, name, "the variable " + name + " is not set and counts as empty");
         }
         return value.orElse(operand);
     }

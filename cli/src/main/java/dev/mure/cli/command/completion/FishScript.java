@@ -32,6 +32,10 @@ final class FishScript {
         String guard = condition(path, subcommands);
         command.getSubcommands().forEach((name, child) -> appendLine(guard, "-a " + name,
                 child.getCommandSpec().usageMessage().description()[0]));
+        if (NameCompletion.takesNames(command.getCommandSpec())) {
+            appendLine(guard, "-a '(" + program + " completion " + NameCompletion.ARGUMENT
+                    + " -- (commandline -opc)[2..-1] 2>/dev/null)'", "");
+        }
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!option.hidden()) {
                 appendLine(guard,

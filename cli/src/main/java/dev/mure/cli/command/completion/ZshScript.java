@@ -14,6 +14,8 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class ZshScript {
 
+    private static final String NAMES_FUNCTION = "_mure_object_names";
+
     private final StringBuilder script = new StringBuilder();
 
     private ZshScript() {}
@@ -22,6 +24,11 @@ final class ZshScript {
         ZshScript generator = new ZshScript();
         String function = "_" + program;
         generator.script.append("#compdef ").append(program).append('\n');
+        generator.script.append("""
+                %s() {
+                  compadd -- ${(f)"$(%s completion %s -- $typed_words 2>/dev/null)"}
+                }
+                """.formatted(NAMES_FUNCTION, program, NameCompletion.ARGUMENT));
         generator.add(function, root);
         // When autoloaded from $fpath, the whole file is called as the completion function and must complete
         // immediately.
@@ -43,9 +50,19 @@ final class ZshScript {
         script.append(function).append("() {\n");
         if (names.isEmpty()) {
             String synopsis = String.join(" ", command.getCommandSpec().usageMessage().customSynopsis());
-            appendArguments(command.getCommandSpec(),
-                    synopsis.contains("FILE") ? List.of("'*:FILE:_files'") : List.of());
+            List<String> positionals = new ArrayList<>();
+            if (NameCompletion.takesNames(command.getCommandSpec())) {
+                positionals.add("'" + (synopsis.contains("FILE") ? "1" : "*") + ":NAME:" + NAMES_FUNCTION + "'");
+            }
+            if (synopsis.contains("FILE")) {
+                positionals.add("'*:FILE:_files'");
+            }
+            appendArguments(command.getCommandSpec(), positionals);
         } else {
+            if (command.getParent() == null) {
+                // _arguments drops the words before each subcommand.
+                script.append("  local -a typed_words=(${(Q)words[2,CURRENT-1]})\n");
+            }
             script.append("  local curcontext=$curcontext ret=1\n  local -a state line commands\n");
             appendArguments(command.getCommandSpec(), List.of("'(-)1: :->command'", "'(-)*:: :->rest' && ret=0"));
             script.append("  case $state in\n    command)\n      commands=(\n");

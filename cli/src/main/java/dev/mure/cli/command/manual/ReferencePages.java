@@ -81,7 +81,7 @@ final class ReferencePages {
                 The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md); [keys of `x-mure`](x-mure.md).
 
                 Exact rules, limits and corner cases: [services](details/service-details.md), [rolling updates](details/rollout-details.md), [stacks](details/stack-details.md), [compose keys](details/compose-keys.md),
-                [pushed images](details/image-details.md), [domains](details/domain-details.md), [ports and networks](details/network-details.md),
+                [placement](details/placement-details.md), [jobs](details/job-details.md), [logs](details/log-details.md), [volumes](details/volume-details.md), [backups](details/backup-details.md), [images](details/image-details.md), [domains](details/domain-details.md), [ports and networks](details/network-details.md),
                 [Docker's API](details/docker-differences.md), [Mure's API](details/api-details.md), [metrics](details/metric-names.md), [the lab](details/lab-details.md), [upgrades](details/upgrade-notes.md).
 
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as

@@ -6,6 +6,8 @@ import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.cli.progress.Wait;
+import dev.mure.cli.progress.WaitProgress;
 import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.GetNodeReadinessRequest;
@@ -39,7 +41,7 @@ final class ActivationFollower {
         this.invocation = invocation;
         this.name = name;
         this.time = invocation.environment().time();
-        this.progress = new WaitProgress(invocation);
+        this.progress = new WaitProgress(invocation.environment(), invocation.flags().isSet("--quiet"));
         this.lastProgressNanos = time.nanoTime();
     }
 
@@ -57,7 +59,7 @@ final class ActivationFollower {
                 if (isOverdue()) {
                     throw new CommandException(exitCode, e.getMessage());
                 }
-                progress.show(List.of("waiting: " + e.getMessage()));
+                progress.show(List.of(Wait.of("waiting: " + e.getMessage())));
                 time.sleep(POLL_INTERVAL);
             }
         }
@@ -93,10 +95,11 @@ final class ActivationFollower {
                         : "no manager is available at " + invocation.client().addresses());
             }
             if (reasons.isEmpty()) {
-                progress.show(List.of(name + " is back in service"));
+                progress.show(List.of(Wait.of(name + " is back in service")));
                 return ExitCode.OK;
             }
-            progress.show(reasons.stream().limit(MAX_REASONS).map(reason -> "waiting: " + reason).toList());
+            progress.show(reasons.stream().limit(MAX_REASONS)
+                    .map(reason -> Wait.of("waiting: " + reason)).toList());
             if (isOverdue()) {
                 throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not back, without progress for "
                         + GoDuration.format(PROGRESS_TIMEOUT) + ": " + reasons.getFirst() + "; see 'mure explain'");

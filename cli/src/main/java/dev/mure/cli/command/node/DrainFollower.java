@@ -5,6 +5,8 @@ import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.Wait;
+import dev.mure.cli.progress.WaitProgress;
 import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ExplainRequest;
@@ -51,7 +53,7 @@ final class DrainFollower {
         this.name = name;
         this.id = id;
         this.total = total;
-        this.screen = new WaitProgress(invocation);
+        this.screen = new WaitProgress(invocation.environment(), invocation.flags().isSet("--quiet"));
     }
 
     /**
@@ -82,13 +84,13 @@ final class DrainFollower {
                 lastChangeNanos = now();
                 lastProgressNanos = lastChangeNanos;
             }
-            List<String> reasons = new ArrayList<>(starting);
+            List<Wait> reasons = new ArrayList<>(starting.stream().map(Wait::of).toList());
             if (remaining > 0 && now() - lastChangeNanos >= EXPLAIN_AFTER.toNanos()) {
                 for (Explanation explanation : explain()) {
                     if (explanation.getCause().equals(DRAIN_CAUSE)) {
-                        reasons.addAll(explanation.getDetailsList());
+                        reasons.addAll(Wait.ofDetails(explanation));
                     } else if (explanation.getCause().equals(SLOW_STOP_CAUSE)) {
-                        reasons.addAll(explanation.getDetailsList());
+                        reasons.addAll(Wait.ofDetails(explanation));
                         lastProgressNanos = now();
                     }
                 }
@@ -164,10 +166,10 @@ final class DrainFollower {
         }
     }
 
-    private void show(String progress, List<String> reasons) {
-        List<String> lines = new ArrayList<>();
-        lines.add(progress);
-        reasons.forEach(line -> lines.add("waiting: " + line));
+    private void show(String progress, List<Wait> reasons) {
+        List<Wait> lines = new ArrayList<>();
+        lines.add(Wait.of(progress));
+        reasons.forEach(reason -> lines.add(reason.prefixed("waiting: ")));
         screen.show(lines);
     }
 }

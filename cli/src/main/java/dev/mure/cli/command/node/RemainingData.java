@@ -3,6 +3,8 @@ package dev.mure.cli.command.node;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.progress.Wait;
+import dev.mure.cli.progress.WaitProgress;
 import dev.mure.client.transport.Code;
 import dev.mure.v1.ListSoleCopiesRequest;
 import dev.mure.v1.ListSoleCopiesResponse;
@@ -62,13 +64,13 @@ final class RemainingData {
 
     /** Returns the data that stays. */
     private List<SoleCopy> watch() {
-        WaitProgress progress = new WaitProgress(invocation);
+        WaitProgress progress = new WaitProgress(invocation.environment(), invocation.flags().isSet("--quiet"));
         List<SoleCopy> lastMoving = List.of();
         long lastChangeNanos = 0;
         while (true) {
             List<SoleCopy> copies = list();
             List<SoleCopy> moving = copies.stream().filter(SoleCopy::getMoving).toList();
-            progress.show(moving.stream().map(copy -> "moving " + describe(copy)).toList());
+            progress.show(moving.stream().map(copy -> Wait.of("moving " + describe(copy))).toList());
             long now = invocation.environment().time().nanoTime();
             if (!moving.equals(lastMoving)) {
                 lastMoving = moving;

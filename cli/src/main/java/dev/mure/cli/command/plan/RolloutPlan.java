@@ -25,6 +25,7 @@ public final class RolloutPlan {
     public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
         PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
         invocation.warn(plan.getWarningsList());
+        invocation.warn(plan.getStackRollback().getWarningsList());
         invocation.out().append(switch (plan.getEffect()) {
             case NEW_REVISION -> service + " would roll back to revision " + plan.getRevision()
                     + (plan.getUndoesRollback() ? UNDOES_ROLLBACK : "") + ".\n";

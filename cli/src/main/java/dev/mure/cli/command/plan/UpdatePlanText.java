@@ -64,6 +64,8 @@ public final class UpdatePlanText {
                     .append(GoDuration.format(ProtoTime.toDuration(plan.getShutdownDelay())))
                     .append(" before their stop signal\n");
         }
+        appendLines(text, "Stack " + plan.getStackRollback().getStack() + " would be rolled back too, to:",
+                plan.getStackRollback().getTargetsList());
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();
     }

@@ -8,6 +8,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.command.policy.PolicyFlags;
+import dev.mure.cli.command.stack.StackFollower;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.outcome.UpdateGoals;
@@ -52,16 +53,21 @@ public final class RolloutCommands implements CommandGroup {
     private static final class RolloutWatch implements Command {
         @Override
         public CommandSpec spec() {
-            return FlagSpecs.command("[OPTIONS] SERVICE", "Follow the progress of a rollout until it ends.", "",
+            return LatestRollout.declare(FlagSpecs.command("[OPTIONS] SERVICE|STACK",
+                    "Follow a rollout or a deployment until it ends.", "",
                     "Exits with 0 if it completed, 10 if it is paused, 11 if it was rolled back, 12 if the rollback"
-                            + " failed too, 13 if it made no progress.")
+                            + " failed too, 13 if it made no progress."))
                     .flag("-q", "--quiet", "Print no progress.").build();
         }
 
         @Override
         public ExitCode run(Invocation invocation) {
-            String service = invocation.flags().onlyArgument("SERVICE");
-            LatestRollout latest = LatestRollout.fetch(invocation, service);
+            return LatestRollout.ofServiceOrStack(invocation, latest -> follow(invocation, latest),
+                    StackFollower::followLatest);
+        }
+
+        private static ExitCode follow(Invocation invocation, LatestRollout latest) {
+            String service = invocation.flags().arguments().getFirst();
             Rollout rollout = latest.view().getRollout();
             invocation.out().append(service + ": revision " + rollout.getFromRevision() + " -> "
                     + rollout.getToRevision() + "\n");
@@ -130,7 +136,8 @@ public final class RolloutCommands implements CommandGroup {
         public CommandSpec spec() {
             return FlagSpecs
                     .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the last revision that worked.", "",
-                            "Uses the service's rollback policy; 'rollout watch' shows the progress.")
+                            "Uses the service's rollback policy; 'rollout watch' shows the progress. During a"
+                                    + " deployment, the whole stack is rolled back.")
                     .flag("--plan", RolloutPlan.HELP).build();
         }
 
@@ -143,6 +150,7 @@ public final class RolloutCommands implements CommandGroup {
                 return RolloutControlCommand.plan(invocation, service, abort);
             }
             ControlRolloutResponse response = RolloutControlCommand.send(invocation, service, abort);
+            invocation.warn(response.getWarningsList());
             invocation.out().append(service + " is rolling back to revision " + response.getRevision() + "\n");
             return ExitCode.OK;
         }

@@ -27,14 +27,20 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutStatus implements Command {
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(FlagSpecs.command("[OPTIONS] SERVICE",
-                "Show a rollout's progress, what it is waiting for, and why it stopped.")).build();
+        return StaleReads.declare(LatestRollout.declare(FlagSpecs.command("[OPTIONS] SERVICE|STACK",
+                "Show a rollout's progress, what it is waiting for, and why it stopped.", "",
+                "For a stack, shows the progress of its latest deployment."))).build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
-        String service = invocation.flags().onlyArgument("SERVICE");
-        LatestRollout latest = LatestRollout.fetch(invocation, service);
+        return LatestRollout.ofServiceOrStack(invocation, latest -> print(invocation, latest), (follower, stack) -> {
+            follower.printStatus(stack);
+            return ExitCode.OK;
+        });
+    }
+
+    private static ExitCode print(Invocation invocation, LatestRollout latest) {
         String id = latest.view().getRollout().getServiceId();
         Consistency consistency = StaleReads.consistency(invocation.flags());
         List<RevisionView> revisions = invocation.client().call(

@@ -6,6 +6,7 @@ import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.access.ServiceLogs;
+import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
@@ -17,12 +18,13 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class ServiceCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Manage services: create, inspect, update, roll back and remove them.";
+        return "Manage services: create, inspect, update, restart, roll back and remove them.";
     }
 
     @Override
     public List<String> verbs() {
-        return List.of("create", "history", "inspect", "logs", "ls", "ps", "rm", "rollback", "scale", "update");
+        return List.of("create", "history", "inspect", "logs", "ls", "ps", "restart", "rm", "rollback", "scale",
+                "update");
     }
 
     @Override
@@ -34,12 +36,32 @@ public final class ServiceCommands implements CommandGroup {
             case "logs" -> ServiceLogs.ofService();
             case "ls", "list" -> new ServiceList();
             case "ps" -> new ServiceTasks();
+            case "restart" -> new ServiceRestart();
             case "rm", "remove" -> new ServiceRemove();
             case "rollback" -> new ServiceRollback();
             case "scale" -> new ServiceScale();
             case "update" -> new ServiceUpdate();
             default -> null;
         };
+    }
+
+    /** {@code mure service restart}. */
+    private static final class ServiceRestart implements Command {
+
+        @Override
+        public CommandSpec spec() {
+            return FlagSpecs.command("[OPTIONS] SERVICE", "Replace each task of a service with an identical one.", "",
+                    "The same as 'service update --force': it follows the update policy, keeps the image's digest, and"
+                            + " has the same exit codes. A job runs again.")
+                    .flag("--plan", RolloutPlan.HELP)
+                    .flag("-d", "--detach", "Do not wait for the service to converge.")
+                    .flag("-q", "--quiet", "Print no progress.").build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            return new ServiceUpdate().run(invocation.withFlag("--force"));
+        }
     }
 
     /** {@code mure service rm}. */

@@ -29,7 +29,7 @@ final class ServiceHistory implements Command {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
                 "STATE marks the current revision, stable revisions (all tasks ran them), rejected ones (rolled back"
-                        + " from, or judged bad), those that failed nearly all requests, and the target of 'service"
+                        + " from, or judged bad), those that failed nearly all requests, restarts, and the target of 'service"
                         + " rollback'. FAILURES, DIGEST, COMMIT and MESSAGE"
                         + " appear where they tell releases apart."),
                 "Print only revision numbers.")).build();
@@ -109,6 +109,9 @@ final class ServiceHistory implements Command {
         }
         if (view.getRollbackTarget()) {
             states.add("rollback target");
+        }
+        if (view.getRestart() && defaultTable) {
+            states.add("restart");
         }
         return String.join(", ", states);
     }

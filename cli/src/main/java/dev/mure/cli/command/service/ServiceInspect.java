@@ -6,6 +6,8 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.command.names.NameHints;
+import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.service.flags.KnownNetworks;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.format.ControlCharacters;
@@ -61,7 +63,8 @@ final class ServiceInspect implements Command {
                     throw e;
                 }
                 // With --revision, the revision may be what is missing; the manager's message distinguishes the two.
-                errors.add(revision == 0 ? "no such service: " + name : e.getMessage());
+                errors.add((revision == 0 ? "no such service: " + name : e.getMessage())
+                        + NameHints.of(e, invocation.client(), List.of(NameKind.SERVICE), name));
             }
         }
         if (!pretty) {

@@ -57,6 +57,7 @@ final class ServiceRollback implements Command {
                 .call(request.setRequest(invocation.newRequestId(0)).build(),
                         RollbackServiceResponse.getDefaultInstance());
         invocation.warn(response.getWarningsList());
+        invocation.err().flush();
         invocation.out().append(service).append('\n');
         if (response.getUnchanged()) {
             invocation.out()

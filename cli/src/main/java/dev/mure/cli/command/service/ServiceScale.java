@@ -5,6 +5,8 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
+import dev.mure.cli.command.names.NameHints;
+import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -68,7 +70,9 @@ final class ServiceScale implements Command {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }
-                invocation.err().append("mure: ").append(e.getMessage()).append("\n");
+                invocation.err().append("mure: ").append(e.getMessage())
+                        .append(NameHints.of(e, invocation.client(), List.of(NameKind.SERVICE), target.service()))
+                        .append("\n");
                 exitCode = ExitCode.FAILURE;
             }
         }

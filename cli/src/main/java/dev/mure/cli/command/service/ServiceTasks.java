@@ -5,6 +5,8 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.command.names.NameHints;
+import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.tasks.TaskList;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
@@ -52,7 +54,8 @@ final class ServiceTasks implements Command {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                errors.add("no such service: " + service);
+                errors.add("no such service: " + service
+                        + NameHints.of(e, invocation.client(), List.of(NameKind.SERVICE), service));
             }
         }
         if (errors.size() < services.size()) {

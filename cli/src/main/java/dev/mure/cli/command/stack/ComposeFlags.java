@@ -8,6 +8,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
 import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.WarningCollector;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,15 +48,17 @@ final class ComposeFlags {
         if (!flags.has("--compose-file")) {
             invocation.warn(ignoredOverrideWarning(Path.of(""), files.getFirst()));
         }
+        WarningCollector warnings = new WarningCollector();
         try {
             ComposeProject project = ComposeProject.load(new ComposeProject.Input(files, invocation.in(),
                     invocation.environment().variables(), Path.of(""), flags.values("--env-file"),
-                    flags.values("--profile"), interpolate), ExtensionTable.flagKeys(invocation.environment()));
+                    flags.values("--profile"), interpolate), ExtensionTable.flagKeys(invocation.environment()),
+                    warnings);
             T result = function.apply(project);
             invocation.warn(project.warnings());
             return result;
         } catch (ComposeException e) {
-            List<String> errors = e.lines();
+            List<String> errors = warnings.explain(e);
             invocation.warn(errors.subList(0, errors.size() - 1));
             throw new CommandException(ExitCode.FAILURE, errors.getLast());
         }

@@ -5,7 +5,9 @@ import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.client.transport.Code;
 import dev.mure.compose.FlagKeys;
+import dev.mure.v1.Denial;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,11 +16,10 @@ import java.util.regex.Pattern;
 
 /** Replaces the API's names in a manager's refusal with the names that users type. Unknown names stay as they are. */
 public final class RefusalText {
-    private static final Pattern METHOD = Pattern.compile("mure\\.v1\\.Control/\\w+");
-    private static final Pattern FIELD_SEPARATOR = Pattern.compile(", | or ");
-    /** The list of fields that follows a refusal's subject, or begins a refusal without one. */
-    private static final Pattern FIELDS =
-            Pattern.compile("(?<subject>^|(?:service|volume) \\S+: )(?<fields>[a-z_.]+(?:(?:, | or )[a-z_.]+)*): ");
+    /** Matches the method or the fields in the text of an older manager. */
+    private static final Pattern OLDER_TEXT =
+            Pattern.compile("(?:mure\\.v1\\.Control/\\w+|(?<subject>.*?(?:service|volume)"
+                    + " \\S+: |)(?<fields>[a-z_.]+(?:(?:, | or )[a-z_.]+)*)(?=: ))(?<reason>.*)", Pattern.DOTALL);
     /** The fields that no flag of a service sets. */
     private static final Map<String, String> OTHER_NAMES = Map.of("prune", "--prune",
             "registry_login", "--with-registry-auth", "backup_policy", "x-mure.backup-*",
@@ -33,19 +34,32 @@ public final class RefusalText {
      * @param command for example {@code mure secret ls}
      */
     public static String of(CommandException failure, String command) {
-        String message = failure.getMessage();
-        if (!(failure instanceof ControlApiException error) || error.code() != Code.PERMISSION_DENIED) {
-            return message;
-        }
-        Matcher matcher = FIELDS.matcher(message);
-        if (matcher.find()) {
+        return denial(failure).map(denial -> {
             Set<String> names = new LinkedHashSet<>();
-            FIELD_SEPARATOR.splitAsStream(matcher.group("fields")).forEach(field -> names.add(OTHER_NAMES
-                    .getOrDefault(field, matcher.group("subject").isEmpty() ? field : keyOfService(field))));
-            message = message.substring(0, matcher.start("fields")) + String.join(", ", names)
-                    + message.substring(matcher.end("fields"));
+            for (String field : denial.getFieldsList()) {
+                names.add(OTHER_NAMES.getOrDefault(field, denial.getSubject().isEmpty() ? field : keyOfService(field)));
+            }
+            return denial.getSubject() + (names.isEmpty() ? "'" + command + "'" : String.join(", ", names))
+                    + denial.getReason();
+        }).orElse(failure.getMessage());
+    }
+
+    static Optional<Denial> denial(CommandException failure) {
+        return failure instanceof ControlApiException error && error.code() == Code.PERMISSION_DENIED
+                ? error.denial().or(() -> parseOlderText(error.getMessage()))
+                : Optional.empty();
+    }
+
+    private static Optional<Denial> parseOlderText(String message) {
+        Matcher text = OLDER_TEXT.matcher(message);
+        if (!text.matches()) {
+            return Optional.empty();
         }
-        return METHOD.matcher(message).replaceAll(Matcher.quoteReplacement("'" + command + "'"));
+        Denial.Builder denial = Denial.newBuilder().setReason(text.group("reason"));
+        if (text.group("fields") != null) {
+            denial.setSubject(text.group("subject")).addAllFields(List.of(text.group("fields").split(", | or ")));
+        }
+        return Optional.of(denial.build());
     }
 
     private static String keyOfService(String field) {

@@ -124,13 +124,14 @@ final class StackDeploy implements Command {
                     : deploy(invocation, application, request);
         } catch (ControlApiException e) {
             throw new CommandException(e.exitCode(), application.withLocation(RefusalText.of(e, "mure stack deploy"))
-                    + (restricted ? relativeMountHint(application, e.getMessage()) : ""));
+                    + (restricted ? relativeMountHint(application, e) : ""));
         }
     }
 
     /** Unchanged files give other mounts in CI's directory than in the admin's. */
-    private static String relativeMountHint(Application application, String rejection) {
-        return rejection.contains("task.container.mounts")
+    private static String relativeMountHint(Application application, ControlApiException rejection) {
+        return RefusalText.denial(rejection).filter(denial -> denial.getFieldsList().contains("task.container.mounts"))
+                .isPresent()
                 && !application.project().relativeMounts(application.stack()).isEmpty()
                         ? "; a relative path changes with the project's directory: use a config or an absolute path"
                         : "";

@@ -3,12 +3,17 @@ package dev.mure.cli.command.stack;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.CrashReport;
 import dev.mure.cli.progress.LostTimeText;
-import dev.mure.cli.progress.RedrawnLines;
+import dev.mure.cli.progress.Wait;
+import dev.mure.cli.progress.WaitProgress;
+import dev.mure.cli.progress.WaitTracker;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListStacksResponse;
 import dev.mure.v1.RolloutState;
@@ -19,26 +24,26 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Shows the progress of a stack deployment or rollback, per service, until it ends. */
-final class StackFollower {
+public final class StackFollower {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
-    private static final Pattern DURATION_PATTERN = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
 
     private final Invocation invocation;
     private final String name;
-    private final boolean terminal;
-    private final RedrawnLines screen;
+    private final boolean quiet;
+    private final WaitProgress progress;
+    private final WaitTracker waits = new WaitTracker();
     private final Set<String> printedWarnings = new HashSet<>();
-    private List<String> shownLines = List.of();
+    private final Set<String> crashedServices = new HashSet<>();
 
-    StackFollower(Invocation invocation, String name) {
+    public StackFollower(Invocation invocation, String name) {
         this.invocation = invocation;
         this.name = name;
-        this.terminal = invocation.environment().screen().isTerminal();
-        this.screen = new RedrawnLines(invocation.out(), terminal ? invocation.environment().screen().columns() : 0);
+        this.quiet = invocation.flags().isSet("--quiet");
+        this.progress = new WaitProgress(invocation.environment(), quiet);
     }
 
     static FlagSpecs declare(FlagSpecs specs) {
@@ -61,10 +66,39 @@ final class StackFollower {
         return follow(rolloutIndex, true);
     }
 
+    /** Returns the stack; empty if there is none, or only Docker's clients have deployed it. */
+    public Optional<StackView> find() {
+        try {
+            return Optional.of(poll()).filter(stack -> stack.getRolloutIndex() > 0);
+        } catch (ControlApiException e) {
+            if (e.code() == Code.NOT_FOUND || e.code() == Code.UNIMPLEMENTED) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Follows a deployment or rollback that another command has started. */
+    public ExitCode followLatest(StackView stack) {
+        boolean requestedRollback = stack.getFailedService().isEmpty()
+                && (stack.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+                        || stack.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        return follow(stack.getRolloutIndex(), requestedRollback);
+    }
+
+    /** Prints the progress once. */
+    public void printStatus(StackView stack) {
+        String state = StackText.state(stack);
+        invocation.out().append("Stack " + name + ": " + (state.isEmpty() ? "deployed" : state) + "\n");
+        for (StackServiceView service : stack.getServicesList()) {
+            invocation.out().append(service.getName() + ": " + StackText.progress(service, true).line() + "\n");
+        }
+    }
+
     private ExitCode follow(long rolloutIndex, boolean isRollback) {
         return invocation.flags().isSet("--detach")
                 ? ExitCode.OK
-                : DetachNotice.follow(invocation.environment(), "mure stack ls", () -> {
+                : DetachNotice.follow(invocation.environment(), "mure rollout watch --stack " + name, () -> {
                     StackView stack = watch(rolloutIndex, isRollback);
                     ExitCode exitCode = reportOutcome(stack, isRollback);
                     invocation.out().flush();
@@ -80,13 +114,20 @@ final class StackFollower {
     private void warn(StackView stack) {
         List<String> messages = takeNewWarnings(stack);
         if (!messages.isEmpty()) {
-            if (terminal) {
-                // Clear the progress; it is redrawn below the warnings.
-                screen.show(List.of());
-            }
-            invocation.out().flush();
+            progress.clear();
             invocation.warn(messages);
             invocation.err().flush();
+        }
+    }
+
+    /** A deployment tolerates crashes for a while, because a service may need one that is not deployed yet. */
+    private void printFirstCrashes(StackView stack) {
+        for (StackServiceView service : stack.getServicesList()) {
+            if (!quiet && service.hasCrashedTask() && crashedServices.add(service.getName())) {
+                progress.clear();
+                CrashReport.of(service.getCrashedTask()).forEach(line -> invocation.out().append(line).append('\n'));
+                invocation.out().append(CrashReport.logHintInStack(service.getName())).append('\n').flush();
+            }
         }
     }
 
@@ -110,6 +151,7 @@ final class StackFollower {
                 return stack;
             }
             warn(stack);
+            printFirstCrashes(stack);
             invocation.environment().time().sleep(POLL_INTERVAL);
         }
     }
@@ -158,7 +200,7 @@ final class StackFollower {
                 failures.add(service.getName() + ": " + service.getFailedRequests());
             }
         }
-        return failures.isEmpty() ? reportSuccess(outcome) : reportFailedRequests(outcome, failures);
+        return failures.isEmpty() ? reportSuccess(stack, outcome) : reportFailedRequests(outcome, failures);
     }
 
     /** Reports that the stack runs what was requested, but was not seen to serve since it failed. */
@@ -173,7 +215,7 @@ final class StackFollower {
 
     private void reportVerdicts(StackView stack) {
         for (StackServiceView service : stack.getServicesList()) {
-            if (service.hasVerdict() && !invocation.flags().isSet("--quiet")) {
+            if (service.hasVerdict() && !quiet) {
                 invocation.out()
                         .append(service.getName() + ": verdict: " + VerdictText.withCounts(service.getVerdict())
                                 + "\n");
@@ -181,8 +223,10 @@ final class StackFollower {
         }
     }
 
-    private ExitCode reportSuccess(String outcome) {
-        if (!invocation.flags().isSet("--quiet")) {
+    private ExitCode reportSuccess(StackView stack, String outcome) {
+        if (!quiet) {
+            stack.getServicesList().stream().filter(StackServiceView::hasDeployed)
+                    .forEach(service -> invocation.out().append(StackText.deployed(service)).append('\n'));
             invocation.out().append("Stack " + name + " is " + outcome + "\n");
         }
         return ExitCode.OK;
@@ -193,6 +237,9 @@ final class StackFollower {
         invocation.warn(List.of("stack " + name + " " + outcome.replace('\n', ' ')));
         FailureReport.of(stack.getFailedService(), stack.getFailure()).stream().skip(1)
                 .forEach(line -> invocation.err().append(line).append('\n'));
+        if (stack.getFailure().getLastOutputCount() > 0) {
+            invocation.err().append(CrashReport.logHintInStack(stack.getFailedService())).append('\n');
+        }
         return exitCode;
     }
 
@@ -208,36 +255,28 @@ final class StackFollower {
     }
 
     private void show(StackView stack, boolean isRollback) {
-        if (invocation.flags().isSet("--quiet")) {
-            return;
-        }
-        List<String> lines = new ArrayList<>();
+        long now = invocation.environment().time().nanoTime();
+        waits.observe(stack.getServicesList().stream().map(StackFollower::waitOf).toList(), now);
+        boolean terminal = invocation.environment().screen().isTerminal();
+        boolean paused = stack.getState() == RolloutState.ROLLOUT_STATE_PAUSED;
         int width = 0;
         for (StackServiceView service : stack.getServicesList()) {
             width = Math.max(width, service.getName().length());
         }
-        for (StackServiceView service : stack.getServicesList()) {
-            if (service.getProgress() == StackStep.Progress.DONE && endsInError(stack, isRollback)) {
-                continue;
-            }
-            lines.add(service.getName() + ": " + " ".repeat(terminal ? width - service.getName().length() : 0)
-                    + StackText.progress(service));
-        }
+        List<Wait> lines = new ArrayList<>();
         if (stack.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            lines.addFirst(StackText.state(stack));
+            lines.add(Wait.of(StackText.state(stack)));
         }
-        if (terminal) {
-            screen.show(lines);
-            return;
-        }
-        // A countdown alone is not a change worth printing.
-        List<String> messages = lines.stream().map(line -> DURATION_PATTERN.matcher(line).replaceAll("")).toList();
-        for (int i = 0; i < lines.size(); i++) {
-            if (!shownLines.contains(messages.get(i))) {
-                invocation.out().append(lines.get(i)).append('\n');
+        for (StackServiceView service : stack.getServicesList()) {
+            if (service.getProgress() != StackStep.Progress.DONE || !endsInError(stack, isRollback)) {
+                lines.add(StackText.progress(service, paused || waits.hasLasted(waitOf(service), now)).prefixed(
+                        service.getName() + ": " + " ".repeat(terminal ? width - service.getName().length() : 0)));
             }
         }
-        invocation.out().flush();
-        shownLines = messages;
+        progress.show(lines);
+    }
+
+    private static Wait waitOf(StackServiceView service) {
+        return StackText.waitOf(service).prefixed(service.getName() + ' ');
     }
 }

@@ -26,10 +26,10 @@ final class StackHistoryCommand implements Command {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] STACK",
                 "List the last ten deployments of a stack, newest first.", "",
                 "OUTCOME is in progress, completed, superseded (by the next, before it ended), failed (rolled back"
-                        + " automatically) or rolled back (on request). It also marks the current deployment, the"
+                        + " because one of its services failed or was aborted) or rolled back (by 'stack rollback'). It also marks the current deployment, the"
                         + " services that a rollback kept because they had upgraded on their data, and a"
                         + " release that failed nearly all requests. 'stack rollback --to' returns to a deployment"
-                        + " that has completed."),
+                        + " that has completed. IMAGES and CAUSE appear for deployments that have not."),
                 "Print only deployment numbers.")).build();
     }
 
@@ -46,10 +46,16 @@ final class StackHistoryCommand implements Command {
             }
             return ExitCode.OK;
         }
+        List<StackDeployment> deployments =
+                response.getDeploymentsList().stream().map(StackDeploymentView::getDeployment).toList();
         Listing listing = new Listing(List.of(new Listing.Column("Deployment", "DEPLOYMENT"),
                 new Listing.Column("StartedSince", "STARTED"), new Listing.Column("StartedAt", "STARTED AT", false),
                 new Listing.Column("Author", "BY"), new Listing.Column("Outcome", "OUTCOME"),
                 new Listing.Column("Commit", "COMMIT"), new Listing.Column("Message", "MESSAGE"),
+                new Listing.Column("Images", "IMAGES",
+                        deployments.stream().anyMatch(entry -> entry.getImagesCount() > 0)),
+                new Listing.Column("Cause", "CAUSE",
+                        deployments.stream().anyMatch(entry -> !entry.getError().isEmpty())),
                 new Listing.Column("Unavailable", "UNAVAILABLE", false)));
         for (StackDeploymentView view : response.getDeploymentsList()) {
             StackDeployment deployment = view.getDeployment();
@@ -57,7 +63,9 @@ final class StackHistoryCommand implements Command {
                     HumanDuration
                             .ago(DockerText.since(deployment.getStartedAt(), invocation.environment().time().now())),
                     DockerText.of(deployment.getStartedAt()), deployment.getAuthor(), outcome(view),
-                    ReleaseText.shortCommit(deployment.getCommit()), deployment.getMessage(), view.getUnavailable());
+                    ReleaseText.shortCommit(deployment.getCommit()), deployment.getMessage(),
+                    String.join(", ", deployment.getImagesList().stream().map(DockerText::withoutDigest).toList()),
+                    deployment.getError(), view.getUnavailable());
         }
         return FormatFlags.print(listing, invocation);
     }

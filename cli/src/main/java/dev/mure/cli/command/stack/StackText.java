@@ -2,14 +2,18 @@ package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.Wait;
+import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ReleaseText;
+import dev.mure.v1.DeployedRelease;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Formats the state and the changes of a stack. */
 final class StackText {
@@ -28,17 +32,37 @@ final class StackText {
         };
     }
 
-    /** Returns the progress line of a service during a deployment or rollback. */
-    static String progress(StackServiceView service) {
-        String message = service.getMessage().replace('\n', ' ');
-        String tasks =
-                service.getDesiredTasks() == 0 ? "" : service.getGoodTasks() + "/" + service.getDesiredTasks() + "  ";
-        return tasks + switch (service.getProgress()) {
-            case WAITING -> (service.getGoes() ? "to be removed, " : "") + (message.isEmpty() ? "next" : message);
-            case UNDER_WAY -> service.getGoes() ? "being removed" : message.isEmpty() ? "in progress" : message;
-            case FAILED -> "failed";
-            case DONE, UNRECOGNIZED -> "done";
+    /** Returns the progress line of a service during a deployment or rollback, without its name. */
+    static Wait progress(StackServiceView service, boolean withWait) {
+        Optional<Wait> wait = Optional.of(waitOf(service)).filter(found -> withWait && !found.line().isEmpty());
+        Wait status = switch (service.getProgress()) {
+            case WAITING -> wait.orElse(Wait.of("next")).prefixed(service.getGoes() ? "to be removed, " : "");
+            case UNDER_WAY -> service.getGoes() ? Wait.of("being removed") : wait.orElse(Wait.of("in progress"));
+            case FAILED -> Wait.of("failed");
+            case DONE, UNRECOGNIZED -> Wait.of("done");
         };
+        int slots = service.getDesiredTasks();
+        if (slots == 0) {
+            return status;
+        }
+        // Old tasks that are still running are no progress.
+        return status.prefixed(service.hasUpdatedSlots()
+                ? Math.min(service.getUpdatedSlots(), slots) + " of " + slots + " updated  "
+                : Math.min(service.getGoodTasks(), slots) + "/" + slots + "  ");
+    }
+
+    static Wait waitOf(StackServiceView service) {
+        return service.hasWait()
+                ? Wait.of(service.getWait(), service.getMessage())
+                : Wait.ofOlderText(service.getMessage());
+    }
+
+    /** Returns, for example, {@code shop_web runs app:3 at https://shop.test}. */
+    static String deployed(StackServiceView service) {
+        DeployedRelease release = service.getDeployed();
+        return service.getName() + (release.getJob() || service.getDesiredTasks() == 0 ? " uses " : " runs ")
+                + DockerText.withoutDigest(release.getImage())
+                + (release.getUrlsCount() == 0 ? "" : " at " + String.join(", ", release.getUrlsList()));
     }
 
     /** Reports an empty stack with Docker's message. As in Docker, this is not a failure. */

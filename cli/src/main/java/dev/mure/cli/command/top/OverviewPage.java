@@ -12,6 +12,7 @@ import dev.mure.v1.ServiceUsage;
 import dev.mure.v1.Urgency;
 import dev.mure.v1.Usage;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The overview page: one list in four groups, with each service listed once and the entries that need attention first.
+ * The overview page: one list in five groups, with each service listed once and the entries that need attention first.
+ * Each group lists its services by stack.
  */
 final class OverviewPage {
 
@@ -32,6 +34,8 @@ final class OverviewPage {
     private static final int MIN_CELLS_WIDTH = 4;
     /** If fewer columns remain next to the stats, the summary is shown below them. */
     private static final int MIN_SUMMARY_WIDTH = 44;
+    /** Long names leave this many columns at the end of a row, which a short digest fills. */
+    private static final int MIN_DETAIL_WIDTH = 12;
     private static final String GAP = "  ";
     private static final List<Map.Entry<Group, String>> GROUPS = List.of(Map.entry(Group.GROUP_BROKEN, "Broken"),
             Map.entry(Group.GROUP_WAITS, "Waiting for you"), Map.entry(Group.GROUP_ROLLING_OUT, "Rolling out"),
@@ -40,12 +44,21 @@ final class OverviewPage {
     /**
      * A row of the list.
      *
+     * @param service empty for a node or the cluster
      * @param summary the problem or the progress
      * @param detail the last line of output, or else the next step; for a running service, its image
      */
-    private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count,
-            Optional<Usage> usage,
-            String summary, String detail) {}
+    private record Row(RowSubject subject, Optional<ServiceSummary> service, Group group, String name,
+            StyledLine cells, String count, Optional<Usage> usage, String summary, String detail) {
+
+        String stack() {
+            return service.map(ServiceSummary::getStack).orElse("");
+        }
+
+        boolean stopped() {
+            return service.filter(OverviewPage::isStopped).isPresent();
+        }
+    }
 
     private final List<Row> rows;
     private final int width;
@@ -56,9 +69,12 @@ final class OverviewPage {
     private OverviewPage(List<Row> rows, int width) {
         this.rows = rows;
         this.width = width - TopPage.MARGIN;
-        nameWidth = Math.max(MIN_NAME_WIDTH, Math.min(width / 3, widest(row -> StyledLine.of(row.name()))));
         cellsWidth = Math.max(MIN_CELLS_WIDTH, widest(Row::cells));
         countWidth = widest(row -> StyledLine.of(row.count()));
+        int spare = this.width - cellsWidth - countWidth - TopText.USAGE_HEADING.width() - 3 * GAP.length()
+                - MIN_DETAIL_WIDTH;
+        nameWidth = Math.max(MIN_NAME_WIDTH,
+                Math.min(Math.max(width / 3, spare), widest(row -> StyledLine.of(row.name()))));
     }
 
     /**
@@ -92,10 +108,18 @@ final class OverviewPage {
     /** Returns the header, which summarizes the whole cluster. */
     static List<StyledLine> header(TopSnapshot snapshot, int width) {
         ClusterSummary cluster = snapshot.cluster().summary();
-        List<StyledLine> header = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Style.BOLD)));
+        long stopped = snapshot.cluster().services().stream().filter(OverviewPage::isStopped).count();
+        List<StyledLine> header =
+                new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster, stopped), Style.BOLD)));
         header.addAll(StyledLine.wrap(TopText.tasks(cluster) + ' ' + TopText.usageSummary(snapshot.usage()), Style.DIM,
                 width));
         return header;
+    }
+
+    /** True if the service is scaled to 0. A global job has no slots between its runs, but is not stopped. */
+    private static boolean isStopped(ServiceSummary service) {
+        return service.getGroup() == Group.GROUP_RUNS && service.getDesired() == 0 && !service.getRemoved()
+                && (!service.getGlobal() || service.getNextRun().isEmpty());
     }
 
     static boolean matches(String filter, String... texts) {
@@ -104,14 +128,15 @@ final class OverviewPage {
     }
 
     private static Row row(Explanation explanation) {
-        return new Row(new RowSubject(RowSubject.Kind.CLUSTER, explanation.getCause()),
+        return new Row(new RowSubject(RowSubject.Kind.CLUSTER, explanation.getCause()), Optional.empty(),
                 explanation.getUrgency() == Urgency.URGENCY_WAITS ? Group.GROUP_WAITS : Group.GROUP_BROKEN, "cluster",
                 StyledLine.EMPTY, "", Optional.empty(), explanation.getSummary(), detail(explanation));
     }
 
     private static Row row(NodeSummary node) {
         boolean running = node.getGroup() == Group.GROUP_RUNS;
-        return new Row(RowSubject.of(node), node.getGroup(), node.getName(), StyledLine.of("node", Style.DIM), "",
+        return new Row(RowSubject.of(node), Optional.empty(), node.getGroup(), node.getName(),
+                StyledLine.of("node", Style.DIM), "",
                 Optional.empty(), running ? "" : node.getExplanation().getSummary(),
                 running ? TopText.state(node) : detail(node.getExplanation()));
     }
@@ -133,7 +158,8 @@ final class OverviewPage {
                     ? "is being removed"
                     : service.getJob() ? "is running" : "is starting " + TopText.shortImage(service);
         }
-        return new Row(RowSubject.of(service), service.getGroup(), service.getName(),
+        return new Row(RowSubject.of(service), Optional.of(service), service.getGroup(),
+                (service.getStack().isEmpty() ? "" : GAP) + TopText.nameInStack(service),
                 TaskGlyphs.of(service.getCells(), running ? MAX_RUNNING_CELLS : MAX_CELLS),
                 TopText.replicaCount(service), usage, summary, detail);
     }
@@ -151,7 +177,7 @@ final class OverviewPage {
     private List<Block> blocks() {
         List<Block> blocks = new ArrayList<>();
         for (Map.Entry<Group, String> group : GROUPS) {
-            List<Row> members = rows.stream().filter(row -> groupOf(row) == group.getKey()).toList();
+            List<Row> members = rows.stream().filter(row -> groupOf(row) == group.getKey() && !row.stopped()).toList();
             if (!members.isEmpty()) {
                 StyledLine title = StyledLine.of("● ", TopText.style(group.getKey())).plus(group.getValue(), Style.BOLD)
                         .plus(" " + members.size(), Style.DIM);
@@ -160,10 +186,28 @@ final class OverviewPage {
                         ? title.fit(TopPage.MARGIN + nameWidth + cellsWidth + countWidth + 2 * GAP.length())
                                 .plus(TopText.USAGE_HEADING)
                         : title));
-                members.forEach(row -> blocks.add(new Block(Optional.of(row.subject()), lines(row))));
+                addByStack(members, blocks);
             }
         }
+        List<Row> stopped = rows.stream().filter(Row::stopped).toList();
+        if (!stopped.isEmpty()) {
+            blocks.add(Block.of(StyledLine.EMPTY,
+                    StyledLine.of("○ ", Style.DIM).plus("Stopped", Style.BOLD).plus(" " + stopped.size(), Style.DIM)));
+            addByStack(stopped, blocks);
+        }
         return blocks;
+    }
+
+    /** Adds the rows without a stack, and then those of each stack below its name. */
+    private void addByStack(List<Row> members, List<Block> blocks) {
+        String stack = "";
+        for (Row row : members.stream().sorted(Comparator.comparing(Row::stack)).toList()) {
+            if (!row.stack().equals(stack)) {
+                stack = row.stack();
+                blocks.add(Block.of(StyledLine.of(GAP + stack, Style.DIM)));
+            }
+            blocks.add(new Block(Optional.of(row.subject()), lines(row)));
+        }
     }
 
     /** Maps an unknown group from a newer manager to a known one, so that its rows are not hidden. */
@@ -172,25 +216,38 @@ final class OverviewPage {
     }
 
     private List<StyledLine> lines(Row row) {
-        StyledLine stats = StyledLine.of(row.name(), Style.BOLD).fit(nameWidth).plus(GAP)
-                .plus(row.cells().fit(cellsWidth)).plus(GAP)
+        StyledLine name = StyledLine.of(row.name(), Style.BOLD).fit(nameWidth).plus(GAP);
+        if (row.stopped()) {
+            return List.of(withDetail(name, row));
+        }
+        StyledLine stats = name.plus(row.cells().fit(cellsWidth)).plus(GAP)
                 .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Style.ERROR : Style.DIM)
                         .alignRight(countWidth))
                 .plus(TopText.columns(row.usage())).plus(GAP);
-        StyledLine detail = StyledLine.of(row.detail(), Style.DIM);
         if (row.summary().isEmpty()) {
-            return List.of(stats.plus(detail));
+            return List.of(withDetail(stats, row));
         }
         boolean inline = width - stats.width() >= MIN_SUMMARY_WIDTH;
         StyledLine indent = StyledLine.EMPTY.fit(inline ? stats.width() : GAP.length());
         List<StyledLine> textLines =
                 new ArrayList<>(StyledLine.wrap(row.summary(), Style.PLAIN, width - indent.width()));
         if (!row.detail().isEmpty()) {
-            textLines.add(detail);
+            textLines.add(StyledLine.of(row.detail(), Style.DIM));
         }
         List<StyledLine> lines =
                 new ArrayList<>(List.of(inline && !textLines.isEmpty() ? stats.plus(textLines.removeFirst()) : stats));
         textLines.stream().map(indent::plus).forEach(lines::add);
         return lines;
+    }
+
+    /** Omits the image's name if the line is too long, because truncation would cut off the version or the next run. */
+    private StyledLine withDetail(StyledLine start, Row row) {
+        StyledLine line = start.plus(row.detail(), Style.DIM);
+        if (line.width() <= width || row.service().isEmpty()) {
+            return line;
+        }
+        ServiceSummary service = row.service().get();
+        return start.plus(service.getNextRun().isEmpty() ? TopText.imageVersion(service) : service.getNextRun(),
+                Style.DIM);
     }
 }

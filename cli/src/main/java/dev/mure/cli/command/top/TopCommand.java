@@ -24,9 +24,10 @@ public final class TopCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]", "Monitor all services and nodes, and their resource usage.", "",
-                "Items that need attention come first. Arrows or j and k move, Enter opens a row for its"
-                        + " explanation and its tasks, Esc goes back, / searches, n shows the nodes, q quits. The"
-                        + " view is read-only.",
+                "Items that need attention come first, and services that are scaled to 0 last. Services are grouped by"
+                        + " stack, and hashes in image tags are shortened.",
+                "", "Arrows or j and k move, Enter opens a row for its explanation and its tasks, Esc goes back,"
+                        + " / searches, n shows the nodes, q quits. The view is read-only.",
                 "", "Without a terminal, prints one snapshot. NO_COLOR turns colours off.")
                 .flag("--once", "Print one snapshot, even on a terminal.")
                 .build();

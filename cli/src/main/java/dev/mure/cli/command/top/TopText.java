@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Formats the sentences and numbers of {@code mure top}, as in the web UI. */
 final class TopText {
@@ -29,6 +30,9 @@ final class TopText {
     private static final int CPU_COLUMNS = 7;
     static final StyledLine USAGE_HEADING = columns("MEMORY", "CPU", Style.DIM);
 
+    /** A hash in a tag. The group is its abbreviation, as Git has it for a commit. */
+    private static final Pattern HASH = Pattern.compile("([0-9a-f]{7})[0-9a-f]{25,}");
+
     private static final double NANOS = 1e9;
     private static final double MIB = 1 << 20;
     private static final double GIB = 1 << 30;
@@ -36,7 +40,7 @@ final class TopText {
     private TopText() {}
 
     /** Returns the headline, for example {@code 4 things are broken, 3 wait for you.} */
-    static String heading(ClusterSummary cluster) {
+    static String heading(ClusterSummary cluster, long stopped) {
         int waiting = cluster.getWaiting();
         String waits = waiting == 1 ? " is waiting for you." : " are waiting for you.";
         if (cluster.getBroken() > 0) {
@@ -47,14 +51,24 @@ final class TopText {
             return count(waiting, "thing") + waits;
         }
         if (cluster.getRollingOut() > 0) {
-            return count(cluster.getRollingOut(), "service") + (cluster.getRollingOut() == 1 ? " is" : " are")
+            return count(cluster.getRollingOut(), "service") + verb(cluster.getRollingOut())
                     + " rolling out; no action needed.";
+        }
+        if (stopped > 0) {
+            long running = cluster.getServices() - stopped;
+            return running > 0
+                    ? count(running, "service") + verb(running) + " running, " + stopped + verb(stopped) + " stopped."
+                    : count(stopped, "service") + verb(stopped) + " stopped.";
         }
         return switch (cluster.getServices()) {
             case 0 -> "No services yet.";
             case 1 -> "1 service is running.";
             default -> "All " + cluster.getServices() + " services are running.";
         };
+    }
+
+    private static String verb(long count) {
+        return count == 1 ? " is" : " are";
     }
 
     /** Summarizes the tasks, for example {@code 36 of 42 tasks run, on 2 of 4 nodes.} */
@@ -126,12 +140,30 @@ final class TopText {
                 + service.getDesired();
     }
 
-    /** Returns the image without registry and path, and with a digest only if it is a pushed one. */
+    /** Returns the name without its stack's prefix. */
+    static String nameInStack(ServiceSummary service) {
+        String prefix = service.getStack() + '_';
+        String name = service.getName();
+        return !service.getStack().isEmpty() && name.startsWith(prefix) && !name.equals(prefix)
+                ? name.substring(prefix.length())
+                : name;
+    }
+
+    /** Returns the image without registry and path, with short hashes, and with a digest only if pushed or untagged. */
     static String shortImage(ServiceSummary service) {
-        String name = service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
-        return service.getPushedImage().isEmpty()
-                ? name
-                : name + " " + ReleaseText.shortDigest(service.getPushedImage());
+        String image = service.getImage();
+        String name = HASH.matcher(image.replaceFirst("@.*", "").replaceFirst(".*/", "")).replaceAll("$1");
+        if (!service.getPushedImage().isEmpty()) {
+            return name + " " + ReleaseText.shortDigest(service.getPushedImage());
+        }
+        return image.contains("@") && !name.contains(":")
+                ? name + '@' + ReleaseText.shortDigest(image.substring(image.indexOf('@')))
+                : name;
+    }
+
+    /** Returns the last part of {@link #shortImage}: the digest, or else the tag, or else the name. */
+    static String imageVersion(ServiceSummary service) {
+        return shortImage(service).replaceFirst(".*[:@ ]", "");
     }
 
     /** Summarizes a rollout, for example {@code 6 of 12 slots run web:1.10.0, about 2 min left}. */
@@ -150,7 +182,9 @@ final class TopText {
         return rollout.getWaitsList().stream().map(wait -> {
             long seconds = Math.ceilDiv(wait.getUntilClockMillis() - clockMillis, 1_000);
             return wait.getWords()
-                    + (seconds > 0 ? ": " + GoDuration.format(Duration.ofSeconds(seconds)) + " left" : "");
+                    + (seconds > 0
+                            ? ": " + GoDuration.format(Duration.ofSeconds(seconds)) + " left" + wait.getSuffix()
+                            : "");
         }).toList();
     }
 

@@ -15,6 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 @EnabledIf("hasZsh")
 class ZshScriptTest extends TestWithManager {
 
+    /** Stands in for the command, and has a name only for the words that the test has typed. */
+    static final String NAMES = """
+            #!/bin/sh
+            [ "$*" != 'completion names -- -H tcp://h:1 service logs -f' ] || printf 'shop_web\\nproxy\\n'
+            """;
+
     static boolean hasZsh() {
         return Files.isExecutable(Path.of("/usr/bin/zsh"));
     }
@@ -29,10 +35,12 @@ class ZshScriptTest extends TestWithManager {
             mure service ls --ho                    | mure service ls --ho
             mure exec --inter                       | mure exec --interactive
             mure exec web --inter                   | mure exec web --inter
+            mure -H tcp://h:1 service logs -f sh    | mure -H tcp://h:1 service logs -f shop_web
             mure config create motd FOLDER/_m       | mure config create motd FOLDER/_mure
             """)
     void completes(String typed, String completed) throws Exception {
         Files.writeString(directory.resolve("_mure"), mure("completion", "zsh").out());
+        Files.writeString(directory.resolve("mure"), NAMES).toFile().setExecutable(true);
         Path script = directory.resolve("complete.zsh");
         try (var resource = ZshScriptTest.class.getResourceAsStream("complete.zsh")) {
             Files.copy(resource, script);

@@ -97,4 +97,19 @@ class PlanFlagTest extends TestWithManager {
                 PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getFirst()).getRollback().getKeepContent())
                 .isTrue();
     }
+
+    @Test
+    void showsTheRollbackOfTheStackThatAnAbortCauses() {
+        PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder().setEffect(Effect.NEW_REVISION).setRevision(1);
+        plan.getStackRollbackBuilder().setStack("shop").addTargets("shop_worker: revision 1 (app:1)")
+                .addWarnings("shop_db keeps db:2");
+        manager.respond("PlanRollout", plan.build());
+
+        assertThat(mure("rollout", "abort", "--plan", "shop_web")).isEqualTo(new CliRun(ExitCode.OK, """
+                shop_web would roll back to revision 1.
+
+                Stack shop would be rolled back too, to:
+                  shop_worker: revision 1 (app:1)
+                """, "mure: shop_db keeps db:2\n"));
+    }
 }

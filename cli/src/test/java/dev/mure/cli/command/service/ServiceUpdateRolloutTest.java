@@ -93,6 +93,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 redis.2 on h3: task: non-zero exit (1)
                   | reading configuration
                   | bad port
+                the whole log: mure service logs redis
                 """);
     }
 

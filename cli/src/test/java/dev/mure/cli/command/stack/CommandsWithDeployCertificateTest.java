@@ -6,6 +6,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.v1.Denial;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -101,6 +102,15 @@ class CommandsWithDeployCertificateTest {
 
         assertThat(mure("version").out()).endsWith("Cluster:\n Feature level: 15\n");
         assertThat(mure("service", "inspect", "--pretty", "shop_web").out()).contains("network1");
+    }
+
+    @Test
+    void aRefusalIsReadFromItsDetailWhateverItsText() throws IOException {
+        Denial denial = Denial.newBuilder().setSubject("service shop_web: ").addFields("task.container.mounts")
+                .setReason(": denied").build();
+        manager.respond("DeployStack", StubHttpManager.denied("REWORDED", denial));
+
+        assertThat(deploy("./site:/site").err()).contains("shop_web: volumes: denied; a relative path changes");
     }
 
     @Test

@@ -10,6 +10,8 @@ import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ListRolloutsResponse;
+import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ListStacksResponse;
 import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.RolloutState;
@@ -65,13 +67,16 @@ class StackDeployTest extends TestWithManager {
     @Test
     void printsEachProgressChangeOnce() throws IOException {
         stubDeploy();
-        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 1m5s"));
-        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 4s"));
+        for (int poll = 0; poll < 15; poll++) {
+            stubStack(
+                    stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for " + (75 - poll) + "s"));
+        }
         stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
 
         assertThat(mure("stack", "deploy", "-c", file)).isEqualTo(new CliRun(ExitCode.OK, """
                 Updating service shop_web
-                shop_web: 2/2  watched for 1m5s
+                shop_web: 2/2  in progress
+                shop_web: 2/2  watched for 65s
                 shop_web: 2/2  done
                 Stack shop is deployed
                 """, ""));
@@ -247,5 +252,132 @@ class StackDeployTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).contains("compose.yml:3", "image").hasLineCount(1);
         assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void countsUpdatedSlotsOmitsBriefWaitsAndEndsWithImagesAndUrls() {
+        stubDeploy();
+        stubOldTaskWait(1, 9);
+        stubOldTaskWait(2, 12);
+        StackView.Builder done = stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "");
+        done.getServicesBuilder(0).setGoodTasks(3).getDeployedBuilder().setImage("web:1").addUrls("https://shop.test");
+        stubStack(done);
+
+        assertThat(mure("stack", "deploy", "-c", file).out()).isEqualTo("""
+                Updating service shop_web
+                shop_web: 0 of 2 updated  in progress
+                shop_web: 1 of 2 updated  in progress
+                shop_web: 1 of 2 updated  waits for the old task to stop: 5m22s left at most
+                shop_web: 2/2  done
+                shop_web runs web:1 at https://shop.test
+                Stack shop is deployed
+                """);
+    }
+
+    private void stubOldTaskWait(int slot, int polls) {
+        String words = "waits for the old task to stop";
+        StackView.Builder stack =
+                stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, words + ": 5m22s left at most");
+        stack.getServicesBuilder(0).setGoodTasks(3).setUpdatedSlots(slot - 1).getWaitBuilder().setSlot(slot)
+                .setWords(words);
+        for (int poll = 0; poll < polls; poll++) {
+            stubStack(stack);
+        }
+    }
+
+    @Test
+    void printsTheFirstCrashOfAServiceWithTheCommandForItsLog() {
+        stubDeploy();
+        for (String output : List.of("first", "second")) {
+            StackView.Builder stack = stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "");
+            stack.getServicesBuilder(0).getCrashedTaskBuilder().setServiceName("shop_web").setNodeName("h1")
+                    .getTaskBuilder().setSlot(1).getStatusBuilder().addLastOutput(output);
+            stubStack(stack);
+        }
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+
+        assertThat(mure("stack", "deploy", "-c", file).out()).doesNotContain("second").containsOnlyOnce("""
+                last output of shop_web.1 on h1:
+                  | first
+                the whole log: mure service logs --since 1h shop_web
+                """);
+    }
+
+    @Test
+    void theRolloutCommandsShowAndFollowADeployment() {
+        manager.reject("ListRollouts", 404, "not_found", "service shop not found");
+        stubServiceNames("shop_web");
+        stubOldTaskWait(1, 3);
+        stubStack(stack(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, Progress.DONE, "").setFailedService("shop_web"));
+
+        assertThat(mure("rollout", "status", "shop")).isEqualTo(new CliRun(ExitCode.OK, """
+                Stack shop: updating
+                shop_web: 0 of 2 updated  waits for the old task to stop: 5m22s left at most
+                """, ""));
+        assertThat(mure("rollout", "watch", "shop").exitCode()).isEqualTo(ExitCode.ROLLED_BACK);
+    }
+
+    @Test
+    void aServiceWithoutARolloutIsNotTakenForTheStackOfItsName() {
+        manager.reject("ListRollouts", 404, "not_found", "service shop has no rollout");
+        stubServiceNames("shop");
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+
+        assertThat(mure("rollout", "watch", "shop"))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service shop has no rollout\n"));
+        assertThat(mure("rollout", "watch", "--stack", "shop").out()).endsWith("Stack shop is deployed\n");
+    }
+
+    @Test
+    void aStackTakesPrecedenceOverAServiceWhoseIdBeginsWithItsName() {
+        ListRolloutsResponse.Builder rollouts = ListRolloutsResponse.newBuilder();
+        rollouts.addRolloutsBuilder().setServiceName("other").getRolloutBuilder().setServiceId("shop6x");
+        manager.respond("ListRollouts", rollouts.build());
+        stubOldTaskWait(1, 1);
+
+        assertThat(mure("rollout", "status", "shop").out()).startsWith("Stack shop: updating\n");
+    }
+
+    private void stubServiceNames(String name) {
+        ListServicesResponse.Builder services = ListServicesResponse.newBuilder();
+        services.addServicesBuilder().getSpecBuilder().setName(name);
+        manager.respond("ListServices", services.build());
+    }
+
+    @Test
+    void theLastLineAtACanaryShowsThePause() {
+        stubDeploy();
+        stubStack(stack(RolloutState.ROLLOUT_STATE_PAUSED, Progress.UNDER_WAY, "update paused after its canary"));
+
+        assertThat(mure("stack", "deploy", "-c", file).out())
+                .endsWith("shop_web: 2/2  update paused after its canary\n");
+    }
+
+    @Test
+    void anErrorDoesNotNameAVariableThatMayBePartOfAPassword() throws IOException {
+        Files.writeString(Path.of(file), """
+                services:
+                  web:
+                    image: db
+                    command: mysqld --password "hunter$Tr0ub4dor
+                """);
+
+        assertThat(mure("stack", "deploy", "-c", file, "shop").err()).doesNotContain("Tr0ub4dor")
+                .contains("a quote is not closed; the variable after a $ is not set");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            app:${RELEASE} | 3: services.web.image: .*; the variable RELEASE is not set
+            app:$RELEASE   | 3: services.web.image: .*; the variable RELEASE is not set
+            ${IMAGE}       | .*the variable IMAGE is not set.*
+            """)
+    void anErrorNamesTheUnsetVariableThatCausedIt(String image, String error) throws IOException {
+        Files.writeString(Path.of(file), "services:\n  web:\n    image: " + image + "\n");
+
+        CliRun run = mure("stack", "deploy", "-c", file, "shop");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err().lines().findFirst().orElseThrow()).matches("mure: .*compose.yml:" + error);
     }
 }

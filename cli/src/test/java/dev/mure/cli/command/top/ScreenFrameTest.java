@@ -8,6 +8,7 @@ import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.ListDomainsResponse;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.TrafficVerdict;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the screen content for given key presses and terminal sizes. */
 class ScreenFrameTest {
 
+    private static final String COMMIT = "9fceb02d0ae598e95dc970b74767f19372d61af8";
     private static final Map<String, String> KEYS = Map.of("up", "\033[A", "down", "\033OB", "enter", "\r", "esc",
             "\033", "erase", "\177", "pgdn", "\033[6~", "pgup", "\033[5~", "tab", "\t", "ctrl-c", "\003", "f5",
             "\033[15~");
@@ -47,13 +49,13 @@ class ScreenFrameTest {
     }
 
     private static String selectedRow(String screen) {
-        return screen.lines().filter(line -> line.startsWith("▌")).map(line -> line.split(" ", -1)[1]).findFirst()
+        return screen.lines().filter(line -> line.startsWith("▌")).map(line -> line.split(" +", -1)[1]).findFirst()
                 .orElse("");
     }
 
     @Test
     void listsItemsThatNeedAttentionFirst() {
-        assertThat(screen(SampleCluster.snapshot(), "", 21, 120)).isEqualTo("""
+        assertThat(screen(SampleCluster.snapshot(), "", 23, 120)).isEqualTo("""
                 2 things are broken, 1 is waiting for you.
                 49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, excluding w4 (it is down).
 
@@ -64,15 +66,17 @@ class ScreenFrameTest {
                                                                    | 530 Login incorrect
 
                 ● Waiting for you 1
-                  checkout    ■□□             3/3                  canary: the first slots are done: promote or resume to continue
+                  shop
+                    checkout  ■□□             3/3                  canary: the first slots are done: promote or resume to continue
 
                 ● Rolling out 1                     MEMORY    CPU
                   web         ■■◧□□           5/5  212 MiB   0.30  2 of 5 slots run web:1.10.0, about 2 min left
                                                                    web.3 runs on w1, min-healthy: 4s left
 
                 ● Running 2                         MEMORY    CPU
-                  api         ███████████▨  39/40                  api:4.2
                   db          ■               1/1    2 GiB   1.00  postgres:17
+                  shop
+                    api       ███████████▨  39/40                  api:4.2
 
                 ↑↓ move  enter open  / search  n nodes  q quit
                 """);
@@ -92,8 +96,50 @@ class ScreenFrameTest {
                 ▌ importer    ✗               0/1
                 ▌   task: non-zero exit (1); crash loop: 12 restarts in a row
                 ▌   | 530 Login incorrect
-                ↑↓ move  enter open  / search  n nodes  q quit          ↓ 13 more lines
+                ↑↓ move  enter open  / search  n nodes  q quit          ↓ 15 more lines
                 """);
+    }
+
+    @Test
+    void groupsByStackAndListsStoppedServicesLastWithin80Columns() {
+        TopSnapshot snapshot = TopSnapshot.of(ClusterWatch.EMPTY.apply(SampleCluster.update("""
+                whole: true
+                cluster { services: 5 desired_tasks: 3 running_tasks: 3 nodes: 1 nodes_with_tasks: 1 }
+                services { id: "1" name: "STACK_legacy" stack: "STACK" image: "app:1" group: GROUP_RUNS }
+                services { id: "2" name: "STACK_notification-dispatcher" stack: "STACK" ONE_TASK
+                  image: "registry.example.com/team/customer-portal-backend-for-notifications:COMMIT" }
+                services { id: "3" name: "STACK_web" stack: "STACK" image: "app:COMMIT" ONE_TASK }
+                services { id: "4" name: "redis" image: "redis:7" ONE_TASK }
+                services { id: "5" name: "wiki_app" stack: "wiki" image: "wiki:2" group: GROUP_RUNS }
+                """.replace("STACK", "customer-portal-production").replace("COMMIT", COMMIT)
+                .replace("ONE_TASK", "group: GROUP_RUNS desired: 1 running: 1 cells { runs: 1 each: CELL_RUNS }"))),
+                Duration.ZERO);
+
+        assertThat(screen(snapshot, "j", 15, 80)).startsWith("""
+                3 services are running, 2 are stopped.
+                3 of 3 tasks running, on 1 of 1 node.
+
+                ● Running 3
+                  redis                      ■     1/1                  redis:7
+                  customer-portal-production
+                ▌   notification-dispatcher  ■     1/1                  9fceb02
+                    web                      ■     1/1                  app:9fceb02
+
+                ○ Stopped 2
+                  customer-portal-production
+                    legacy                   app:1
+                  wiki
+                    app                      wiki:2
+                """);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"registry:5000/team/app:COMMIT@DIGEST, app:9fceb02", "app:main-COMMIT-arm64, app:main-9fceb02-arm64",
+        "app:20310504031700123, app:20310504031700123", "registry:5000/app@DIGEST, app@3f2a9c1b7d4e"})
+    void shortensHashesInImages(String image, String shown) {
+        String reference = image.replace("COMMIT", COMMIT).replace("DIGEST", "sha256:" + "3f2a9c1b7d4e5a60".repeat(4));
+
+        assertThat(TopText.shortImage(ServiceSummary.newBuilder().setImage(reference).build())).isEqualTo(shown);
     }
 
     @Test
@@ -191,8 +237,8 @@ class ScreenFrameTest {
             f5                  | w4
             k up                | w4
             j down              | checkout
-            jjjjjjjjjj          | db
-            G k                 | api
+            jjjjjjjjjj          | api
+            G k                 | db
             G g                 | w4
             pgdn                | web
             G pgup pgup         | w4
@@ -204,7 +250,7 @@ class ScreenFrameTest {
             /quit               | ''
             /dbx erase          | db
             /db enter esc       | db
-            /db enter esc esc k | api
+            /db enter esc esc k | web
             /nothing enter esc  | w4
             n j                 | w1
             tab /1              | w1
@@ -309,7 +355,17 @@ class ScreenFrameTest {
             nodes: 1                   | No services yet.
             """)
     void headingSummarizesTheCluster(String cluster, String heading) {
-        assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build()))
+        assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build(), 0))
+                .isEqualTo(heading);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            2 | 1 | 1 service is running, 1 is stopped.
+            2 | 2 | 2 services are stopped.
+            """)
+    void headingCountsStoppedServicesSeparately(int services, int stopped, String heading) {
+        assertThat(TopText.heading(ClusterSummary.newBuilder().setServices(services).build(), stopped))
                 .isEqualTo(heading);
     }
 

@@ -30,7 +30,7 @@ class TopCommandTest extends TestWithManager {
     void printsTheFullOverviewOnceWithoutColours() {
         manager.respond("WatchCluster",
                 StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE.toBuilder().setMore(true).build(),
-                        SampleCluster.update("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
+                        SampleCluster.update("services { id: 'z' name: 'zebra' group: GROUP_RUNS desired: 1 }"))));
         manager.respond("GetUsage", SampleCluster.USAGE);
 
         CliRun run = mure("top");

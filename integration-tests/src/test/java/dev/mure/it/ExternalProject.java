@@ -25,7 +25,7 @@ final class ExternalProject implements AutoCloseable {
     /** Generous, because compilers run and dependencies may have to be downloaded. */
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private static final Path ARCHIVE = Path.of("../archive/target/for-programs").toAbsolutePath().normalize();
+    private static final Path ARCHIVE = Path.of("../packages/archive/target/for-programs").toAbsolutePath().normalize();
 
     private final Path directory;
     private final Path outputFile;

@@ -111,8 +111,8 @@ class QueueWorkerIT {
                 mure.with("RELEASE", "2").with("API_NODES", "== a1").with("DEADLINE",
                         SHORT_DEADLINE.toSeconds() + "s"));
         awaitStopSignal(worker);
-        String wait = "waits for " + WORKER + ".1." + worker + " to stop.*killed in";
-        awaiting("progress names the task").untilAsserted(() -> assertThat(update.output()).containsPattern(wait));
+        String wait = WORKER + ".*waits for the old task to stop: .* left at most";
+        awaiting("progress shows the wait").untilAsserted(() -> assertThat(update.output()).containsPattern(wait));
 
         awaiting("the API is updated").until(() -> update.output().contains("queue_api: 1/1  done"));
         assertThat(get("/")).isEqualTo("release 2");

@@ -57,6 +57,7 @@ import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
 import dev.mure.v1.LastCheck;
 import dev.mure.v1.Leadership;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
@@ -71,6 +72,7 @@ import dev.mure.v1.ReplacedFile;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolledBackService;
 import dev.mure.v1.Service;
+import dev.mure.v1.SetNodeState;
 import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
@@ -598,6 +600,23 @@ class ManagerStoredFormatsTest {
         try (InputStream in = resource("held-and-down.node")) {
             assertThat(Node.parseFrom(in)).matches(Node::getHeld).returns(77L,
                     node -> node.getDownSince().getSeconds());
+        }
+    }
+
+    @Test
+    void readsTheMutationThatHoldsANodeThatIsDown() throws Exception {
+        try (InputStream in = resource("held-and-down.mutation")) {
+            assertThat(Mutation.parseFrom(in).getSetNodeState()).matches(SetNodeState::getHeld).returns(77L,
+                    change -> change.getDownSince().getSeconds());
+        }
+    }
+
+    @Test
+    void readsAFillingDisk() throws Exception {
+        try (InputStream in = resource("filling-disk.description")) {
+            assertThat(NodeDescription.parseFrom(in).getConditions(0).getFillingDisk())
+                    .isEqualTo(HostCondition.FillingDisk.newBuilder().addDirectories("/var/lib/docker").setEngine(true)
+                            .setNearlyFull(true).build());
         }
     }
 

@@ -10,7 +10,7 @@ public final class FeatureLevel {
     public static final int FIRST = 1;
 
     /** The level of this release. */
-    public static final int CURRENT = 21;
+    public static final int CURRENT = 22;
 
     private FeatureLevel() {}
 

@@ -38,7 +38,7 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
             TreePMap.empty(), RequestTable.emptyWithHorizon(0), NoOpTable.EMPTY, ObjectTable.EMPTY, EventTable.EMPTY,
-            FeatureLevel.CURRENT);
+            0, FeatureLevel.CURRENT);
 
     private final long index;
     private final long clockMillis;
@@ -54,13 +54,15 @@ public final class ClusterState {
     private final NoOpTable noOps;
     private final ObjectTable objects;
     private final EventTable events;
+    private final long sizeBytes;
     /** Not replicated: lowered only on the copy that one decision sees. */
     private final int levelCeiling;
 
     ClusterState(long index, long clockMillis, Timestamp wallTime, Optional<Cluster> cluster,
             TreePMap<String, Node> nodes, ServiceTable services, RevisionTable revisions,
             TreePMap<String, Rollout> rollouts, TaskTable tasks, TreePMap<String, SlotIndex> slots,
-            RequestTable requests, NoOpTable noOps, ObjectTable objects, EventTable events, int levelCeiling) {
+            RequestTable requests, NoOpTable noOps, ObjectTable objects, EventTable events, long sizeBytes,
+            int levelCeiling) {
         this.index = index;
         this.clockMillis = clockMillis;
         this.wallTime = wallTime;
@@ -75,6 +77,7 @@ public final class ClusterState {
         this.noOps = noOps;
         this.objects = objects;
         this.events = events;
+        this.sizeBytes = sizeBytes;
         this.levelCeiling = levelCeiling;
     }
 
@@ -103,6 +106,11 @@ public final class ClusterState {
         return requests.horizon();
     }
 
+    /** Returns an estimate of the heap that this state occupies; see {@link RecordSizes}. */
+    public long sizeBytes() {
+        return sizeBytes;
+    }
+
     /** Returns the cluster object; empty only before the cluster is initialized. */
     public Optional<Cluster> cluster() {
         return cluster;
@@ -121,7 +129,7 @@ public final class ClusterState {
     /** Returns a copy of this state for a decision that must not use optional features above the given level. */
     public ClusterState withLevelCeiling(int level) {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, level);
+                slots, requests, noOps, objects, events, sizeBytes, level);
     }
 
     /**
@@ -130,7 +138,7 @@ public final class ClusterState {
      */
     public ClusterState withClocks(long nowMillis, Timestamp now) {
         return new ClusterState(index, nowMillis, now, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, levelCeiling);
+                slots, requests, noOps, objects, events, sizeBytes, levelCeiling);
     }
 
     int levelCeiling() {

@@ -38,6 +38,7 @@ final class StateDraft {
     private NoOpTable noOps;
     private ObjectTable objects;
     private EventTable events;
+    private long sizeBytes;
     private final int levelCeiling;
     private final StateDelta.Builder delta = new StateDelta.Builder();
 
@@ -57,6 +58,7 @@ final class StateDraft {
         noOps = base.noOpTable();
         objects = base.objectTable();
         events = base.eventTable();
+        sizeBytes = base.sizeBytes();
         levelCeiling = base.levelCeiling();
     }
 
@@ -72,7 +74,7 @@ final class StateDraft {
     /** Returns the draft's current state. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, levelCeiling);
+                slots, requests, noOps, objects, events, sizeBytes, levelCeiling);
     }
 
     /** Returns the changes since the draft was created. */
@@ -150,10 +152,12 @@ final class StateDraft {
     }
 
     void putNode(Node node) {
+        sizeBytes += RecordSizes.of(node) - node(node.getId()).map(RecordSizes::of).orElse(0L);
         replaceNodes(nodes.plus(node.getId(), node), node.getId());
     }
 
     void removeNode(String id) {
+        sizeBytes -= node(id).map(RecordSizes::of).orElse(0L);
         replaceNodes(nodes.minus(id), id);
     }
 
@@ -167,20 +171,25 @@ final class StateDraft {
     }
 
     void putService(Service service) {
+        sizeBytes += RecordSizes.of(service) - service(service.getId()).map(RecordSizes::of).orElse(0L);
         services = services.plus(service);
         delta.markService(service.getId());
     }
 
     void removeService(String id) {
+        sizeBytes -= service(id).map(RecordSizes::of).orElse(0L);
         services = services.minus(id);
         delta.markService(id);
     }
 
     void putRevision(Revision revision) {
+        sizeBytes += RecordSizes.of(revision)
+                - revision(revision.getServiceId(), revision.getNumber()).map(RecordSizes::of).orElse(0L);
         replaceRevisions(revisions.plus(revision), revision.getServiceId(), revision.getNumber());
     }
 
     void removeRevision(String serviceId, long number) {
+        sizeBytes -= revision(serviceId, number).map(RecordSizes::of).orElse(0L);
         replaceRevisions(revisions.minus(serviceId, number), serviceId, number);
     }
 
@@ -196,17 +205,20 @@ final class StateDraft {
     }
 
     void putRollout(Rollout rollout) {
+        sizeBytes += RecordSizes.of(rollout) - rollout(rollout.getServiceId()).map(RecordSizes::of).orElse(0L);
         rollouts = rollouts.plus(rollout.getServiceId(), rollout);
         delta.markService(rollout.getServiceId());
     }
 
     void removeRollout(String serviceId) {
+        sizeBytes -= rollout(serviceId).map(RecordSizes::of).orElse(0L);
         rollouts = rollouts.minus(serviceId);
         delta.markService(serviceId);
     }
 
     /** Adds a task that does not exist yet. */
     void addTask(Task task) {
+        sizeBytes += RecordSizes.of(task);
         tasks = tasks.plus(task, this::demandOf);
         indexSlotOf(task);
         delta.markTask(task.getId(), task.getServiceId());
@@ -214,6 +226,7 @@ final class StateDraft {
 
     /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions and nodes. */
     void addTasks(Collection<Task> all) {
+        sizeBytes += all.stream().mapToLong(RecordSizes::of).sum();
         tasks = TaskTable.of(all, this::demandOf);
         for (String serviceId : tasks.byService().sets().keySet()) {
             slots = slots.plus(serviceId, SlotIndex.of(tasks.ofService(serviceId), this::node));
@@ -222,6 +235,7 @@ final class StateDraft {
 
     /** Replaces an existing task with its next version, which has the same id, service, slot and creation version. */
     void replaceTask(Task before, Task after) {
+        sizeBytes += RecordSizes.of(after) - RecordSizes.of(before);
         tasks = tasks.replace(before, after, this::demandOf);
         if (!SlotIndex.isUnaffected(before, after)) {
             indexSlotOf(after);
@@ -230,6 +244,7 @@ final class StateDraft {
     }
 
     void removeTask(Task task) {
+        sizeBytes -= RecordSizes.of(task);
         tasks = tasks.minus(task, this::demandOf);
         indexSlotOf(task);
         delta.markTaskRemoved(task.getId(), task.getNodeId(), task.getServiceId());
@@ -255,11 +270,13 @@ final class StateDraft {
     }
 
     void putObject(NamedObject object) {
+        sizeBytes += RecordSizes.of(object) - object(object.getId()).map(RecordSizes::of).orElse(0L);
         objects = objects.plus(object);
         delta.markObject(object.getId());
     }
 
     void removeObject(String id) {
+        sizeBytes -= object(id).map(RecordSizes::of).orElse(0L);
         objects = objects.minus(id);
         delta.markObject(id);
     }

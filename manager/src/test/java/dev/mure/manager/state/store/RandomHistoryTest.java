@@ -54,6 +54,7 @@ class RandomHistoryTest {
         }
         assertThat(replica.records()).containsExactlyElementsOf(ahead.records().toList());
         assertThat(replica.snapshotHeader().build()).isEqualTo(ahead.snapshotHeader().build());
+        assertThat(ahead.sizeBytes()).isEqualTo(replica.sizeBytes()).isEqualTo(snapshotRoundTrip(ahead).sizeBytes());
         assertIndexesConsistent(ahead);
         assertIndexesConsistent(replica);
         assertThat(sinceStart.tasks()).containsExactlyElementsOf(ahead.tasks().stream().map(Task::getId).toList());

@@ -95,6 +95,15 @@ groups:
           summary: "The disk of manager {{ $labels.instance }} is slow"
           description: "A leader loses leadership when a write takes as long as the election timeout."
 
+      - alert: MureStateNearQuota
+        expr: max by (cluster) (mure_state_size_bytes / (mure_state_quota_bytes > 0) and on (cluster, instance) mure_ready == 1) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state of {{ $labels.cluster }} has reached {{ $value | humanizePercentage }} of its quota"
+          description: "At the quota, new services, secrets and configs are refused. 'mure explain' shows how to raise it."
+
       - alert: MureServiceLacksTasks
         expr: >-
           max by (cluster, service) ((mure_service_desired_tasks - mure_service_running_tasks) and on (cluster, instance) mure_ready == 1) > 0

@@ -612,6 +612,14 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsTheQuotaAndAManagersHeap() throws Exception {
+        try (InputStream cluster = resource("quota.cluster"); InputStream node = resource("heap.node")) {
+            assertThat(Cluster.parseFrom(cluster).getStateQuotaBytes()).isEqualTo(128 << 20);
+            assertThat(Node.parseFrom(node).getManager().getMaxHeapBytes()).isEqualTo(512 << 20);
+        }
+    }
+
+    @Test
     void readsAFillingDisk() throws Exception {
         try (InputStream in = resource("filling-disk.description")) {
             assertThat(NodeDescription.parseFrom(in).getConditions(0).getFillingDisk())

@@ -53,6 +53,8 @@ public enum Feature {
     LOG_SEARCH_IGNORING_CASE(LogRange.getDescriptor(), LogRange.IGNORE_CASE_FIELD_NUMBER),
     /** Agents ask for a lower mesh number, and rebuild their bridges for it. */
     RENUMBERING(21),
+    /** Leaders enforce the quota of the state. */
+    STATE_QUOTA(22),
     ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);
 
     private final int level;

@@ -144,6 +144,8 @@ class RollingUpgradeIT {
                 "--rollback-monitor", "1s", "web:1").succeeded();
         rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
         updateAndRollBackSite(cluster, mure);
+        assertThat(cluster.reader().cluster().getCluster().getStateQuotaBytes()).as("the default quota").isPositive();
+        mure.run("swarm", "update", "--state-quota", "100MiB").succeeded();
         rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
         updateAndRollBackSite(cluster, mure);
         rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
@@ -154,6 +156,8 @@ class RollingUpgradeIT {
         rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
         updateAndRollBackSite(cluster, mure);
         assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(DOMAINS_LEVEL);
+        assertThat(cluster.reader().cluster().getCluster().getStateQuotaBytes()).as("the quota after older leaders")
+                .isEqualTo(100 << 20);
     }
 
     private static void updateAndRollBackSite(ClusterHarness cluster, MureCli mure) {

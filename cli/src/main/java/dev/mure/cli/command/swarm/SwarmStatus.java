@@ -71,6 +71,10 @@ final class SwarmStatus implements Command {
         if (status.getFeatureLevel() > 0) {
             text.append("Level:   ").append(level(status)).append('\n');
         }
+        if (status.getStateQuotaBytes() > 0) {
+            text.append("State:   ").append(ByteSize.format(status.getStateSizeBytes())).append(", with a quota of ")
+                    .append(ByteSize.format(status.getStateQuotaBytes())).append('\n');
+        }
         if (status.getHostAccess()) {
             text.append("Access:  services may have host access\n");
         }

@@ -35,6 +35,7 @@ final class SwarmUpdate implements Command {
     private static final String LOG_RETENTION_FLAG = "--log-retention";
     private static final String LOG_SIZE_FLAG = "--log-size";
     private static final String NODE_GRACE_FLAG = "--node-grace";
+    private static final String STATE_QUOTA_FLAG = "--state-quota";
 
     @Override
     public CommandSpec spec() {
@@ -56,6 +57,9 @@ final class SwarmUpdate implements Command {
                         "Remove pushed images that were neither needed nor pushed for this long, at least 1h; or"
                                 + " never (default). The cluster may hold the only copy.")
                 .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
+                .value(STATE_QUOTA_FLAG, "BYTES",
+                        "Size of the managers' state from which new services, secrets and configs are refused, 1MiB"
+                                + " to 1TiB (default: a quarter of the first manager's heap).")
                 .value(HISTORY_LIMIT_FLAG, "N",
                         "Number of tasks retained per slot, 0 to 1000 (default 5). With 0, no logs are saved either.");
         return DomainSettingsFlags.declare(AddressPoolFlags.declare(specs)).build();
@@ -68,14 +72,15 @@ final class SwarmUpdate implements Command {
         Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
         Optional<LogLimits> logLimits = logLimits(flags);
         boolean updatesSwarm = flags.has(HOST_ACCESS_FLAG) || flags.has(PRUNE_IMAGES_FLAG)
-                || flags.has(NODE_GRACE_FLAG) || domainSettings.isPresent() || logLimits.isPresent()
+                || flags.has(NODE_GRACE_FLAG) || flags.has(STATE_QUOTA_FLAG) || domainSettings.isPresent()
+                || logLimits.isPresent()
                 || AddressPoolFlags.parse(flags).isPresent();
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG) && !updatesSwarm) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
                     + ", " + LOG_RETENTION_FLAG + ", " + LOG_SIZE_FLAG + ", " + NODE_GRACE_FLAG + ", "
                     + PRUNE_IMAGES_FLAG
-                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
+                    + ", --rotate-data-key, " + STATE_QUOTA_FLAG + ", " + HISTORY_LIMIT_FLAG
                     + ", " + AddressPoolFlags.POOL + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");
         }
         OptionalInt history =
@@ -129,6 +134,9 @@ final class SwarmUpdate implements Command {
         if (invocation.flags().has(NODE_GRACE_FLAG)) {
             request.getSwarmUpdateBuilder()
                     .setNodeGrace(ProtoTime.toProto(invocation.flags().duration(NODE_GRACE_FLAG)));
+        }
+        if (invocation.flags().has(STATE_QUOTA_FLAG)) {
+            request.getSwarmUpdateBuilder().setStateQuotaBytes(invocation.flags().bytes(STATE_QUOTA_FLAG));
         }
         logLimits.ifPresent(request.getSwarmUpdateBuilder()::setLogLimits);
         domainSettings.ifPresent(request.getSwarmUpdateBuilder()::setDomainSettings);

@@ -15,6 +15,8 @@ import dev.mure.v1.LeaveSwarmResponse;
 import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RootView;
+import dev.mure.v1.UpdateSwarmRequest;
+import dev.mure.v1.UpdateSwarmResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -65,6 +67,20 @@ class SwarmTest extends TestWithManager {
                 Expiry:  2h0m0s for node certificates
                 Root:    root rotation in progress: 8 of 9 nodes have new certificates, waiting for w1
                 """);
+    }
+
+    @Test
+    void showsAndSetsTheQuotaOfTheState() throws Exception {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setFeatureLevel(1)
+                .addManagers(manager("m1").setLeader(true).setFeatureLevel(22))
+                .setStateSizeBytes(3 << 19).setStateQuotaBytes(256 << 20).build());
+        manager.respond("UpdateSwarm", UpdateSwarmResponse.getDefaultInstance());
+
+        assertThat(mure("swarm", "status").out()).contains("State:   1.5MiB, with a quota of 256MiB\n");
+        assertThat(mure("swarm", "update", "--state-quota", "lots").err()).hasLineCount(1).contains("--state-quota");
+        assertThat(mure("swarm", "update", "--state-quota", "1.5g").out()).isEqualTo("Swarm updated.\n");
+        assertThat(UpdateSwarmRequest.parseFrom(manager.bodies("UpdateSwarm").getFirst()).getSwarmUpdate()
+                .getStateQuotaBytes()).isEqualTo(3L << 29);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mure.manager.api.metrics;
 
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.judging.FailingRevisions;
+import dev.mure.manager.planning.quota.StateQuota;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
@@ -55,6 +56,11 @@ public final class StateMetrics {
     public static void register(Metrics metrics, Supplier<ClusterState> state) {
         metrics.gauge("mure_state_index", "Transactions applied to the state.",
                 () -> (double) state.get().index());
+        metrics.gauge("mure_state_size_bytes", "Estimated memory of the state, which counts against its quota.",
+                () -> (double) state.get().sizeBytes());
+        metrics.gauge("mure_state_quota_bytes",
+                "Size of the state from which new services, secrets and configs are refused; 0 if none is recorded.",
+                () -> (double) StateQuota.of(state.get()).quota());
         metrics.gauges("mure_state_objects", "Objects in the applied state, by kind.", "kind",
                 callback -> collectObjects(state.get(), callback));
         metrics.gauges("mure_tasks", "Tasks in the applied state, history included, by observed state.", "state",

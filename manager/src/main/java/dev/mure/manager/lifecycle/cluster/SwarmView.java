@@ -6,6 +6,7 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
 import dev.mure.manager.api.enrolment.RootViews;
 import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.planning.quota.StateQuota;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -72,6 +73,8 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setRoot(RootViews.of(state, member.feed().now()))
                 .setFeatureLevel(state.featureLevel())
                 .setHostAccess(HostAccessPolicy.isEnabled(state))
+                .setStateSizeBytes(state.sizeBytes())
+                .setStateQuotaBytes(StateQuota.of(state).quota())
                 .setHttpAddress(httpAddress);
         state.cluster().filter(Cluster::hasPruneImagesAfter)
                 .ifPresent(cluster -> response.setPruneImagesAfter(cluster.getPruneImagesAfter()));

@@ -11,6 +11,7 @@ import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.feed.Subscription;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ManagerRole;
@@ -42,7 +43,7 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
         PROMOTED, NOT_A_MEMBER, UNKNOWN
     }
 
-    /** Records this manager's addresses and version, and gets it admitted if it is new. Blocks until that is applied. */
+    /** Records this manager's addresses, version and heap, and gets it admitted if it is new. Blocks until that is applied. */
     public void register() throws StartupException, InterruptedException {
         AdmitManagerRequest request = AdmitManagerRequest.newBuilder()
                 .setClusterId(member.identity().clusterId())
@@ -53,18 +54,27 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
                         .setRaftAddress(options.raftAddress())
                         .setGrpcAddress(options.grpcAddress())
                         .setMureVersion(MureVersion.CURRENT)
-                        .setFeatureLevel(FeatureLevel.CURRENT))
+                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setMaxHeapBytes(Runtime.getRuntime().maxMemory()))
                 .build();
         // The replayed state may show that no leader is needed, which a diverged manager never gets.
         member.histories().awaitReplay();
         // The others may know only a position from the middle of the replay.
         member.histories().announce();
         // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
-        if (isVoter() && member.voters().size() > 1 && RaftMembership.isRegistered(member.feed().current(), request)) {
+        if (isVoter() && member.voters().size() > 1 && isRegisteredWithAnyHeap(request)) {
             Thread.ofVirtual().name("reregistration").start(() -> admitOnceOutdated(request));
         } else {
             admit(request);
         }
+    }
+
+    /** The heap may differ after any reboot, and is no reason to wait for a leader. */
+    private boolean isRegisteredWithAnyHeap(AdmitManagerRequest request) {
+        ClusterState state = member.feed().current();
+        long heap = state.node(nodeId).map(node -> node.getManager().getMaxHeapBytes()).orElse(0L);
+        return RaftMembership.isRegistered(state,
+                request.toBuilder().setRole(request.getRole().toBuilder().setMaxHeapBytes(heap)).build());
     }
 
     private void admit(AdmitManagerRequest request) throws StartupException, InterruptedException {
@@ -92,7 +102,7 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
 
     /**
      * Registers again if the state later shows a different registration. The local state at startup may lack what the
-     * manager's previous start registered: another version, or another port.
+     * manager's previous start registered: another version, port or heap.
      */
     private void admitOnceOutdated(AdmitManagerRequest request) {
         try (Subscription changes =

@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.planning.judging.ServingRecords;
@@ -23,6 +24,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Stack;
+import dev.mure.v1.StackChange;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
@@ -30,6 +32,7 @@ import dev.mure.v1.StackStep;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Validates a stack's spec against the cluster, creates its networks, secrets and configs, and starts the rollout of
@@ -37,6 +40,8 @@ import java.util.Optional;
  * record, because a record's {@code toString} would expose secrets.
  */
 public final class DeployStack implements Decision<DeployStackResponse> {
+
+    private static final Set<String> KINDS_UNDER_QUOTA = Set.of("service", "secret", "config");
 
     private final DeployStackRequest request;
     private final Map<String, ResolvedImage> images;
@@ -96,6 +101,11 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 new StackPlanBuilder(transaction, ids, images, consumers, response).build(request,
                         StackStates.deployed(current),
                         unfinished));
+        for (StackChange change : response.getChangesList()) {
+            if (change.getEffect() == StackChange.Effect.CREATED && KINDS_UNDER_QUOTA.contains(change.getKind())) {
+                QuotaCheck.requireRoom(pending, change.getKind(), change.getName());
+            }
+        }
 
         if (scope.isPresent()) {
             rollout.setDeployScope(scope.get());

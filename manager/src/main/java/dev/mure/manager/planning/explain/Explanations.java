@@ -4,6 +4,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.explain.cluster.ContainedFailureCauses;
 import dev.mure.manager.planning.explain.cluster.DeployCertificateCauses;
 import dev.mure.manager.planning.explain.cluster.ManagerCauses;
+import dev.mure.manager.planning.explain.cluster.QuotaCauses;
 import dev.mure.manager.planning.explain.cluster.ReceiverCauses;
 import dev.mure.manager.planning.explain.data.BackupCauses;
 import dev.mure.manager.planning.explain.data.BindCauses;
@@ -104,6 +105,7 @@ public final class Explanations {
      */
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
+        QuotaCauses.ofCluster(state).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
         findings.addAll(ReceiverCauses.find(state, nowMillis));
         new SmallNetworks(state).find().forEach(cause -> findings.add(Finding.ofCluster(cause)));
         nodeCauses.sharedHostnames().forEach(cause -> findings.add(Finding.ofCluster(cause)));
@@ -164,7 +166,8 @@ public final class Explanations {
      */
     public List<Explanation> of(Node node) {
         List<Finding> findings = new ArrayList<>(find(node));
-        if (findings.stream().allMatch(finding -> finding.cause().problem() == ProblemKind.DISK_FILLING)
+        if (findings.stream().allMatch(finding -> finding.cause().problem() == ProblemKind.DISK_FILLING
+                || finding.cause().problem() == ProblemKind.HEAP_TOO_SMALL)
                 && node.hasDescription()) {
             NodeUnavailability.of(node).map(reason -> nodeCauses.unavailable(node, reason))
                     .ifPresent(cause -> findings.add(Finding.of(node, cause)));

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.cluster.DiskCauses;
 import dev.mure.manager.planning.explain.cluster.ManagerCauses;
+import dev.mure.manager.planning.explain.cluster.QuotaCauses;
 import dev.mure.manager.planning.explain.cluster.UnavailableNodes;
 import dev.mure.manager.planning.explain.data.BackupCauses;
 import dev.mure.manager.planning.explain.data.BindCauses;
@@ -126,6 +127,7 @@ final class NodeCauses {
                 causes.add(DiskCauses.filling(state, node, condition.getFillingDisk()));
             }
         }
+        QuotaCauses.of(state, node).ifPresent(causes::add);
         return causes;
     }
 

@@ -166,8 +166,9 @@ final class CurrentProblems {
     }
 
     private boolean needsOperator(Explanation finding) {
-        // A filling disk breaks nothing yet, but nobody would learn of it in time.
-        boolean warning = finding.getCause().equals(ProblemKind.DISK_FILLING.code());
+        // A filling disk or state breaks nothing yet, but nobody would learn of it in time.
+        boolean warning = finding.getCause().equals(ProblemKind.DISK_FILLING.code())
+                || finding.getCause().equals(ProblemKind.STATE_QUOTA.code());
         return (warning || finding.getUrgency() != Urgency.URGENCY_NOTE)
                 && !NEVER_ANNOUNCED.contains(finding.getCause())
                 && !isFailedJobOfRollback(finding);

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.images.ImagePruningPlanner;
 import dev.mure.manager.planning.network.MeshPlanner;
 import dev.mure.manager.planning.network.NetworkRemovalPlanner;
 import dev.mure.manager.planning.network.VirtualIpPlanner;
+import dev.mure.manager.planning.quota.QuotaPlanner;
 import dev.mure.manager.planning.rollout.RevisionPlanner;
 import dev.mure.manager.planning.rollout.RolloutPlanner;
 import dev.mure.manager.planning.schedule.SchedulePlanner;
@@ -94,7 +95,8 @@ public final class Planners {
                 skippable(new NetworkRemovalPlanner(), "removed networks are not deleted"),
                 skippable(new FilePlanner(), "old versions of secrets and configs are not deleted"),
                 skippable(new ImagePlanner(), "lost copies of pushed images are not replaced"),
-                skippable(new ImagePruningPlanner(), "unused images are not pruned"));
+                skippable(new ImagePruningPlanner(), "unused images are not pruned"),
+                skippable(new QuotaPlanner(), "the state gets no default quota"));
     }
 
     /** The section "When a planner fails" of docs/developers/rollouts.md says why each is safe to skip. */

@@ -155,6 +155,18 @@ class AlertRulesTest {
     }
 
     @Test
+    void aFillingStateFiresBeforeAnythingIsRefused() throws Exception {
+        create("web", 3);
+        cluster.updateCluster(settings -> settings.setStateQuotaBytes(cluster.state().sizeBytes() * 100 / 75));
+        run(1_200);
+        assertFired();
+
+        cluster.updateCluster(settings -> settings.setStateQuotaBytes(cluster.state().sizeBytes() * 100 / 85));
+        run(1_200);
+        assertFired("MureStateNearQuota");
+    }
+
+    @Test
     void theMetricsFollowTheNamingRules() throws Exception {
         cluster.create("crash", 1).settleFor(10_000);
 

@@ -37,7 +37,7 @@ public final class NotifiedScenario {
                 NotificationQueue.putReceiver("ops", Receiver.getDefaultInstance())));
     }
 
-    NotifiedScenario(Scenario cluster) {
+    public NotifiedScenario(Scenario cluster) {
         this(cluster, seconds -> cluster.advance(seconds * 1000L).settle());
     }
 

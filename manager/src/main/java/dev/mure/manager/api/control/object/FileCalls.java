@@ -4,11 +4,13 @@ import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.object.CreateFile;
 import dev.mure.manager.operations.object.FileKinds;
 import dev.mure.manager.operations.object.RemoveFile;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.ControlGrpc;
@@ -35,7 +37,9 @@ public final class FileCalls implements ControlMethods.MethodGroup {
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.write(ControlGrpc.getCreateFileMethod(), request -> new CreateFile(ids.next(), request));
+        methods.write(ControlGrpc.getCreateFileMethod(), request -> QuotaCheck.of(
+                FileReference.kindName(FileKinds.of(request.getKind())), request.getName(),
+                new CreateFile(ids.next(), request)));
         methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
         methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
         methods.list(ControlGrpc.getListFilesMethod(),

@@ -8,6 +8,7 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.operations.service.CreateService;
@@ -88,9 +89,9 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             CreateService creation = new CreateService(ids.next(), request.getSpec(), RequestLogin.of(request),
                     images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty(),
                     false, request.getMessage());
-            return request.hasArrival()
+            return QuotaCheck.of("service", request.getSpec().getName(), request.hasArrival()
                     ? new ImportService(creation, request.getArrival())
-                    : existingData.forService(creation, request.getSpec());
+                    : existingData.forService(creation, request.getSpec()));
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);

@@ -6,6 +6,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.features.ProtoTime;
 import dev.mure.features.SavedLogLimits;
 import dev.mure.manager.api.control.swarm.SetHostAccess;
+import dev.mure.manager.api.control.swarm.SetStateQuota;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
@@ -53,6 +54,7 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
                 UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations))
                         .addAllAddressLimits(update.hasAddressPool() ? SetAddressPool.describeLimits(state) : List.of())
                         .addAllWarnings(new SetDomainSettings(update.getDomainSettings()).warnings(state))
+                        .addAllWarnings(update.hasStateQuotaBytes() ? SetStateQuota.warnings(state) : List.of())
                         .build());
     }
 
@@ -75,6 +77,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         }
         if (update.hasNodeGrace()) {
             steps.add((Decision<Boolean>) (state, _) -> setNodeGrace(state));
+        }
+        if (update.hasStateQuotaBytes()) {
+            steps.add(new SetStateQuota(update.getStateQuotaBytes()));
         }
         if (update.hasAddressPool()) {
             steps.add(new SetAddressPool(update.getAddressPool()));

@@ -1,10 +1,13 @@
 package dev.mure.client;
 
 import com.google.protobuf.FieldMask;
+import com.google.protobuf.Message;
 import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.OutcomeTracker;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.client.transport.ClusterSnapshot;
+import dev.mure.client.transport.Code;
+import dev.mure.client.transport.ListPages;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.Event;
@@ -40,11 +43,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -256,18 +261,29 @@ public final class MureClient implements AutoCloseable {
 
     /** Returns all services, ordered by name. */
     public List<ServiceView> services() {
-        return control().listServices(ListServicesRequest.getDefaultInstance()).getServicesList();
+        return list(ListServicesRequest.getDefaultInstance(), control()::listServices).getServicesList();
     }
 
     /** Returns the tasks of the given services, or all tasks if none are given. */
     public List<TaskView> tasks(String... services) {
-        return control().listTasks(ListTasksRequest.newBuilder().addAllServices(List.of(services)).build())
+        return list(ListTasksRequest.newBuilder().addAllServices(List.of(services)).build(), control()::listTasks)
                 .getTasksList();
     }
 
     /** Returns all nodes, ordered by name. */
     public List<NodeView> nodes() {
-        return control().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList();
+        return list(ListNodesRequest.getDefaultInstance(), control()::listNodes).getNodesList();
+    }
+
+    private static <Q extends Message, R extends Message> R list(Q request, Function<Q, R> call) {
+        try {
+            return call.apply(request);
+        } catch (StatusRuntimeException e) {
+            if (!ListPages.areNeeded(request, Code.of(e.getStatus().getCode().name().toLowerCase(Locale.ROOT)))) {
+                throw e;
+            }
+            return ListPages.readAll(request, call);
+        }
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.mure.cli.process.TimeSource;
 import dev.mure.client.transport.Code;
 import dev.mure.client.transport.ConnectCall;
 import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.ListPages;
 import dev.mure.client.transport.ManagerRing;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
@@ -71,7 +72,8 @@ public final class ControlClient {
     }
 
     /**
-     * Calls the unary method that the type of the request selects.
+     * Calls the unary method that the type of the request selects. A list of any size is returned in full, unless the
+     * request sets a page size.
      *
      * @param prototype default instance of the response type
      */
@@ -90,6 +92,17 @@ public final class ControlClient {
     }
 
     private <R extends Message> R execute(Message request, R prototype, RetryBudget budget) {
+        try {
+            return exchange(request, prototype, budget);
+        } catch (ControlApiException e) {
+            if (!ListPages.areNeeded(request, e.code())) {
+                throw e;
+            }
+            return ListPages.readAll(request, page -> exchange(page, prototype, budget));
+        }
+    }
+
+    private <R extends Message> R exchange(Message request, R prototype, RetryBudget budget) {
         String method = MethodRules.methodOf(request);
         boolean write = false;
         if (!MethodRules.isReadOnly(method)) {

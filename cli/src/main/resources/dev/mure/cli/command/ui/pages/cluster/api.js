@@ -5,6 +5,8 @@ const STORAGE_KEY = 'mure.key';
 const PREFIX_BYTES = 5;
 const MESSAGE_FLAG = 0;
 const END_STREAM_FLAG = 2;
+/** The manager limits a page by its bytes. */
+const MAX_PAGE_SIZE = 2 ** 31 - 1;
 
 export class CallError extends Error {
   /** @param {string} code the gRPC status name in lower case @param {string} message */
@@ -40,12 +42,25 @@ export async function post(path, body, signal, key = localStorage.getItem(STORAG
 }
 
 /**
+ * Calls a unary method. A list that is too large for one response is read page by page.
  * @template {v1.Method} M
  * @param {M} method @param {v1.Request<M>} request @param {AbortSignal} [signal]
  * @returns {Promise<v1.Response<M>>}
  */
 export async function call(method, request, signal) {
-  return (await post(`/mure.v1.Control/${method}`, JSON.stringify(request), signal)).json();
+  const send = async (page = {}) => (await post(`/mure.v1.Control/${method}`, JSON.stringify({ ...request, ...page }), signal)).json();
+  try {
+    return await send();
+  } catch (error) {
+    if (toCallError(error).code !== 'resource_exhausted' || !method.startsWith('List') || 'pageSize' in request) throw error;
+  }
+  let { nextPageToken, ...all } = await send({ pageSize: MAX_PAGE_SIZE });
+  while (nextPageToken) {
+    const { nextPageToken: following, ...page } = await send({ pageSize: MAX_PAGE_SIZE, pageToken: nextPageToken });
+    for (const [key, value] of Object.entries(page)) all[key] = Array.isArray(value) ? (all[key] ?? []).concat(value) : value;
+    nextPageToken = following;
+  }
+  return all;
 }
 
 /**

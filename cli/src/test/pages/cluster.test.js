@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readMessages } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/api.js';
+import { call, readMessages } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/api.js';
 import { LogBuffer } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/log.js';
 import { applyClusterUpdate, applyServiceUpdate } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/snapshots.js';
 import {
@@ -13,6 +13,17 @@ import {
   imageVersion,
   serviceHeading,
 } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
+
+test('reads a list in pages if it is too large for one response', async (context) => {
+  Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'key' }, configurable: true });
+  context.mock.method(globalThis, 'fetch', async (/** @type {string} */ _path, /** @type {{body: string}} */ { body }) => {
+    const { names, pageSize, pageToken } = JSON.parse(body);
+    assert.deepEqual(names, ['web']);
+    if (!pageSize) return Response.json({ code: 'resource_exhausted', message: 'too large' }, { status: 429 });
+    return Response.json(pageToken ? { services: [{ id: 'b' }], index: '2' } : { services: [{ id: 'a' }], index: '1', nextPageToken: 'a' });
+  });
+  assert.deepEqual(await call('ListServices', { names: ['web'] }), { services: [{ id: 'a' }, { id: 'b' }], index: '2' });
+});
 
 test('applies cluster updates incrementally, and replaces everything on a full snapshot', () => {
   const first = applyClusterUpdate(undefined, {

@@ -16,6 +16,8 @@ import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.RolloutState;
@@ -66,6 +68,20 @@ class MureClientTest {
 
     private static RequestId id(ScriptedTransport manager, int number) {
         return ((CreateServiceRequest) manager.requests.get(number)).getRequest();
+    }
+
+    @Test
+    void readsAListInPagesOnlyIfItIsTooLargeForOneResponse() {
+        ServiceView a = ServiceView.newBuilder().setId("a").build();
+        ServiceView b = ServiceView.newBuilder().setId("b").build();
+        ScriptedTransport manager = new ScriptedTransport("m1", Status.RESOURCE_EXHAUSTED,
+                ListServicesResponse.newBuilder().addServices(a).setNextPageToken("after a").build(),
+                ListServicesResponse.newBuilder().addServices(b).build());
+
+        assertThat(client(manager).services()).containsExactly(a, b);
+        assertThat(manager.requests).map(ListServicesRequest.class::cast)
+                .map(request -> request.getPageSize() == 0 ? "whole" : "page " + request.getPageToken())
+                .containsExactly("whole", "page ", "page after a");
     }
 
     @Test

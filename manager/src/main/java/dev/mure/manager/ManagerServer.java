@@ -1,6 +1,7 @@
 package dev.mure.manager;
 
 import dev.mure.features.MureVersion;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.StateDigest;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.EventWatches;
@@ -153,6 +154,7 @@ final class ManagerServer {
     private final IdSource ids;
     private final Metrics metrics = new Metrics();
     private final CallLogger callLogger = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
+    private final ResponseBudget budget = ResponseBudget.ofHeap();
     private final ClusterAccess cluster;
     private final AgentAccess agents;
     private final LeaderTasks leaderTasks;
@@ -195,7 +197,7 @@ final class ManagerServer {
         AccessControl access = new AccessControl(cluster.state, InstantSource.system(), System::nanoTime);
         ServerServiceDefinition control = controlService(options, keys);
         grpc = new GrpcServer(new InetSocketAddress(options.bindHost(), options.grpcPort()), GrpcTls.server(tls),
-                access, this::notReadyReason,
+                access, budget, this::notReadyReason,
                 List.of(control, peerService(keys), withForwarding(enrolment.bindService()), agents.service()));
         inProcess =
                 new InProcessChannel(List.of(ServerInterceptors.interceptForward(control,
@@ -314,12 +316,13 @@ final class ManagerServer {
                 port -> new HttpApiServer.Tcp(new InetSocketAddress(options.bindHost(), port), tls.serverContext()));
         return new HttpApiServer(new HttpApiServer.Socket(options.socketPath(), options.socketGroup()), tcp,
                 HttpTimeouts.DEFAULT,
-                List.of(new ConnectBridge(inProcess, authentication, HttpTimeouts.DEFAULT),
-                        new DockerApiHandler(inProcess, authentication, new DockerApi(random), HttpTimeouts.DEFAULT),
+                List.of(new ConnectBridge(inProcess, authentication, budget, HttpTimeouts.DEFAULT),
+                        new DockerApiHandler(inProcess, authentication, new DockerApi(random), budget,
+                                HttpTimeouts.DEFAULT),
                         new HealthHandler(this::notReadyReason),
-                        new MetricsHandler("/metrics", authentication, () -> metrics),
-                        new MetricsHandler("/metrics/usage", authentication, this::usageMetrics),
-                        new MetricsHandler("/metrics/usage/tasks", authentication,
+                        new MetricsHandler("/metrics", authentication, budget, () -> metrics),
+                        new MetricsHandler("/metrics/usage", authentication, budget, this::usageMetrics),
+                        new MetricsHandler("/metrics/usage/tasks", authentication, budget,
                                 () -> UsageMetrics.ofTasks(agents.usage.measureAll().tasks().toList()))));
     }
 

@@ -15,4 +15,9 @@ public final class MethodSchema {
         }
         throw new IllegalArgumentException(method.getFullMethodName() + " has no schema");
     }
+
+    /** True for the streams whose messages grow with the state. The other streams send data in small chunks. */
+    public static boolean isWatch(io.grpc.MethodDescriptor<?, ?> method) {
+        return of(method).getName().startsWith("Watch");
+    }
 }

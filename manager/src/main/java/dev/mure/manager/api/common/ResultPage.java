@@ -6,9 +6,10 @@ import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.limits.MessageChunks;
 import io.grpc.Status;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -30,10 +31,17 @@ public record ResultPage<V extends Message>(List<V> elements, String nextToken) 
      */
     public record PageRequest(int size, String token) {}
 
-    private record Positioned<T>(PageCursor cursor, T element) {}
+    private record Positioned<T>(PageCursor cursor, T element) implements Comparable<Positioned<T>> {
+
+        @Override
+        public int compareTo(Positioned<T> other) {
+            return cursor.compareTo(other.cursor);
+        }
+    }
 
     /**
-     * Sorts a list and returns the requested page.
+     * Sorts a list and returns the requested page. The page is charged to the call as it grows, so that little is built
+     * in vain if the {@link ResponseBudget} is used up.
      *
      * @param view converts an element to its API representation
      */
@@ -42,25 +50,31 @@ public record ResultPage<V extends Message>(List<V> elements, String nextToken) 
             PageRequest request) throws RejectedException {
         Optional<PageCursor> after =
                 request.token.isEmpty() ? Optional.empty() : Optional.of(PageCursor.parse(request.token));
-        List<Positioned<T>> remaining = list.map(element -> new Positioned<>(cursor.apply(element), element))
-                .filter(positioned -> after.isEmpty() || positioned.cursor.compareTo(after.get()) > 0)
-                .sorted(Comparator.comparing(Positioned::cursor))
-                .toList();
+        // A heap, because a page needs only the first elements in order.
+        Queue<Positioned<T>> remaining = new PriorityQueue<>(
+                list.map(element -> new Positioned<>(cursor.apply(element), element))
+                        .filter(positioned -> after.isEmpty() || positioned.cursor.compareTo(after.get()) > 0)
+                        .toList());
         List<V> page = new ArrayList<>();
+        Optional<PageCursor> last = Optional.empty();
         long bytes = 0;
-        for (Positioned<T> positioned : remaining) {
-            V message = view.apply(positioned.element);
-            bytes += MessageChunks.encodedSize(message);
-            if (request.size == 0 && bytes > MAX_BYTES) {
+        while (!remaining.isEmpty()) {
+            Positioned<T> next = remaining.remove();
+            V message = view.apply(next.element);
+            int size = MessageChunks.encodedSize(message);
+            if (request.size == 0 && bytes + size > MAX_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
                         .withDescription("the response would exceed 16 MiB: use a filter, or paginate with page_size")
                         .asRuntimeException();
             }
-            if (request.size != 0 && !page.isEmpty()
-                    && (page.size() == request.size || bytes > MessageChunks.MAX_BYTES)) {
-                return new ResultPage<>(page, remaining.get(page.size() - 1).cursor.toToken());
+            if (request.size != 0 && last.isPresent()
+                    && (page.size() == request.size || bytes + size > MessageChunks.MAX_BYTES)) {
+                return new ResultPage<>(page, last.get().toToken());
             }
+            ResponseBudget.chargeCurrentCall(size);
+            bytes += size;
             page.add(message);
+            last = Optional.of(next.cursor);
         }
         return new ResultPage<>(page, "");
     }

@@ -7,8 +7,10 @@ import com.google.gson.JsonParser;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.JsonObjectReader;
+import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.node.Deadline;
 import dev.mure.v1.OutcomeUnknown;
@@ -36,11 +38,12 @@ import java.util.regex.Pattern;
  * @param path the path segments, without the version
  * @param registryLogin the {@code X-Registry-Auth} header; empty if absent
  * @param control a channel to the Control API that calls as this client
+ * @param reservation the request's share of the memory for responses
  * @param pollState the polling state of the client's connection
  */
 public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
         String body,
-        Channel control, PollState pollState) {
+        Channel control, Reservation reservation, PollState pollState) {
 
     /**
      * Maximum time to retry while the managers elect a leader, because a client that follows an update exits on the
@@ -118,13 +121,17 @@ public record DockerRequest(String method, List<String> path, Map<String, String
 
     /**
      * Calls the Control API. Retries during a leader election, or when the response was lost with a leader; the request
-     * id makes the retry idempotent.
+     * id makes the retry idempotent. The response is charged to the reservation.
      */
-    <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
+    <Q, R extends Message> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
         Deadline deadline = Deadline.after(RETRY_TIMEOUT);
+        long chargedBefore = reservation.charged();
         while (true) {
             try {
-                return ClientCalls.blockingUnaryCall(control, rpc, CallOptions.DEFAULT, request);
+                R response = ClientCalls.blockingUnaryCall(control, rpc, CallOptions.DEFAULT, request);
+                // A list has charged for its elements already.
+                reservation.charge(chargedBefore + response.getSerializedSize() - reservation.charged());
+                return response;
             } catch (StatusRuntimeException e) {
                 if (!isRetryable(e) || deadline.isExpired()) {
                     throw DockerApiException.of(e.getStatus());
@@ -132,6 +139,11 @@ public record DockerRequest(String method, List<String> path, Map<String, String
             }
             pause();
         }
+    }
+
+    /** Returns a list of the Control API, which is read page by page. */
+    <Q extends Message, R extends Message> DockerList<Q, R> list(MethodDescriptor<Q, R> rpc, Q query) {
+        return new DockerList<>(this, rpc, query);
     }
 
     /** Sleeps briefly before a retry or the next poll. */

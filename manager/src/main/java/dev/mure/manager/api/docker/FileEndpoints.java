@@ -5,6 +5,7 @@ import dev.mure.docker.FileDocument;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.FileKind;
@@ -12,9 +13,8 @@ import dev.mure.v1.FileView;
 import dev.mure.v1.ListFilesRequest;
 import dev.mure.v1.RemoveFileRequest;
 import dev.mure.v1.UpdateFileRequest;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The endpoints for {@code docker secret} or {@code docker config}. */
@@ -43,14 +43,32 @@ final class FileEndpoints {
 
     private DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters = request.filters("id", "name", "names", "label");
-        List<Object> documents = new ArrayList<>();
-        for (FileView file : request.call(ControlGrpc.getListFilesMethod(),
-                ListFilesRequest.newBuilder().setKind(kind).setWithData(true).build()).getFilesList()) {
-            if (matchesIdOrName(file, filters) && filters.matchesLabels("label", file.getLabelsList())) {
-                documents.add(FileDocument.of(file, kind));
+        // With a filter, only the data of the matches is read.
+        boolean withData = filters.values().isEmpty() || kind == FileKind.FILE_KIND_SECRET;
+        return request.list(ControlGrpc.getListFilesMethod(),
+                ListFilesRequest.newBuilder().setKind(kind).setWithData(withData).build()).render((page, documents) -> {
+                    for (FileView file : page.getFilesList()) {
+                        if (matchesIdOrName(file, filters) && filters.matchesLabels("label", file.getLabelsList())) {
+                            (withData ? Optional.of(file) : readAgainWithData(request, file))
+                                    .ifPresent(found -> documents.add(FileDocument.of(found, kind)));
+                        }
+                    }
+                });
+    }
+
+    /** Returns empty if the file has been removed since it was listed. */
+    private Optional<FileView> readAgainWithData(DockerRequest request, FileView file) throws DockerApiException {
+        try {
+            // A stale read is enough: the local state is at least as new as the list.
+            return Optional.of(request.call(ControlGrpc.getListFilesMethod(), ListFilesRequest.newBuilder()
+                    .setKind(kind).addFiles(file.getId()).setWithData(true)
+                    .setConsistency(Consistency.CONSISTENCY_STALE).build()).getFiles(0));
+        } catch (DockerApiException e) {
+            if (e.status() != 404) {
+                throw e;
             }
+            return Optional.empty();
         }
-        return DockerResponse.json(documents);
     }
 
     /**

@@ -9,7 +9,6 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -27,14 +26,14 @@ final class LongPoll {
      */
     private static final long ANY_INDEX = 1;
 
-    private LongPoll() {}
+    private final ResponseCache cache = new ResponseCache();
 
     /** Builds the current response. */
     interface ResponseSupplier {
-        DockerResponse get(Consistency consistency) throws DockerApiException;
+        DockerResponse.Document get(Consistency consistency) throws DockerApiException;
     }
 
-    static DockerResponse respond(DockerRequest request, String service, ResponseSupplier supplier)
+    DockerResponse respond(DockerRequest request, String service, ResponseSupplier supplier)
             throws DockerApiException {
         if (request.pollState().isFirstPoll()) {
             return respondNow(request, supplier);
@@ -47,8 +46,9 @@ final class LongPoll {
             // The first message is the current status. Any later message signals a change since the read below.
             long index = watch.read(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS).getIndex();
             // A stale read is enough: the local state is at least as new as the message just received.
-            DockerResponse response = request.pollState().tasksCache.get(List.of(index, request.query()),
+            DockerResponse.Document response = cache.get(request.query().toString(), index,
                     () -> supplier.get(Consistency.CONSISTENCY_STALE));
+            request.reservation().settle(response.body().size());
             if (!request.pollState().recordAndCheckUnchanged(response) || !awaitChange(watch)) {
                 return response;
             }
@@ -64,7 +64,7 @@ final class LongPoll {
 
     private static DockerResponse respondNow(DockerRequest request, ResponseSupplier supplier)
             throws DockerApiException {
-        DockerResponse response = supplier.get(Consistency.CONSISTENCY_LINEARIZABLE);
+        DockerResponse.Document response = supplier.get(Consistency.CONSISTENCY_LINEARIZABLE);
         boolean _ = request.pollState().recordAndCheckUnchanged(response);
         return response;
     }

@@ -13,6 +13,7 @@ import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListNetworksRequest;
+import dev.mure.v1.ListNetworksResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkView;
@@ -52,20 +53,27 @@ final class NetworkEndpoints {
                 throw new DockerApiException(400, "invalid filter: 'type'='" + type + "'");
             }
         }
-        List<Object> documents = new ArrayList<>();
-        for (NetworkView view : request.call(ControlGrpc.getListNetworksMethod(),
-                ListNetworksRequest.getDefaultInstance()).getNetworksList()) {
-            NamedObject network = view.getNetwork();
-            if (ids.test(network.getId()) && names.test(network.getName())
-                    && filters.matchesLabelsExactly("label", network.getLabelsList())
-                    && filters.matches("driver", NetworkDocument.DRIVER::equals)
-                    && filters.matches("scope", NetworkDocument.SCOPE::equals)
-                    && filters.matches("type", "custom"::equals)
-                    && dangling.map(unused -> unused == (view.getServicesCount() == 0)).orElse(true)) {
-                documents.add(NetworkDocument.of(view, false));
+        return all(request).render((page, documents) -> {
+            for (NetworkView view : page.getNetworksList()) {
+                NamedObject network = view.getNetwork();
+                if (ids.test(network.getId()) && names.test(network.getName())
+                        && filters.matchesLabelsExactly("label", network.getLabelsList())
+                        && filters.matches("driver", NetworkDocument.DRIVER::equals)
+                        && filters.matches("scope", NetworkDocument.SCOPE::equals)
+                        && filters.matches("type", "custom"::equals)
+                        && dangling.map(unused -> unused == (view.getServicesCount() == 0)).orElse(true)) {
+                    documents.add(NetworkDocument.of(view, false));
+                }
             }
-        }
-        return DockerResponse.json(documents);
+        });
+    }
+
+    static List<NetworkView> listAll(DockerRequest request) throws DockerApiException {
+        return all(request).readAll(ListNetworksResponse::getNetworksList);
+    }
+
+    private static DockerList<ListNetworksRequest, ListNetworksResponse> all(DockerRequest request) {
+        return request.list(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance());
     }
 
     private static Optional<Boolean> dangling(ListFilters filters) throws DockerApiException {

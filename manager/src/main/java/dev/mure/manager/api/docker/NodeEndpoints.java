@@ -10,6 +10,7 @@ import dev.mure.spec.placement.NodeIp;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.RemoveNodeRequest;
@@ -39,19 +40,22 @@ final class NodeEndpoints {
     }
 
     static List<NodeView> listAll(DockerRequest request) throws DockerApiException {
-        return request.call(ControlGrpc.getListNodesMethod(), ListNodesRequest.getDefaultInstance()).getNodesList();
+        return all(request).readAll(ListNodesResponse::getNodesList);
+    }
+
+    private static DockerList<ListNodesRequest, ListNodesResponse> all(DockerRequest request) {
+        return request.list(ControlGrpc.getListNodesMethod(), ListNodesRequest.getDefaultInstance());
     }
 
     private DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters = request.filters("id", "name", "label", "node.label", "role", "membership");
         filters.requireOneOf("role", "worker", "manager");
         filters.requireOneOf("membership", "accepted", "pending");
-        List<NodeView> nodes = listAll(request);
-        return listCache.get(List.of(filters, nodes), () -> list(nodes, filters));
+        return all(request).render((page, documents) -> render(page.getNodesList(), filters, documents), listCache,
+                page -> List.of(filters, page.getNodesList()));
     }
 
-    private static DockerResponse list(List<NodeView> nodes, ListFilters filters) {
-        List<Object> documents = new ArrayList<>();
+    private static void render(List<NodeView> nodes, ListFilters filters, DockerList.Documents documents) {
         for (NodeView view : nodes) {
             Node node = view.getNode();
             if (filters.matches("id", node.getId()::startsWith) && filters.matches("name", node.getName()::startsWith)
@@ -62,7 +66,6 @@ final class NodeEndpoints {
                 documents.add(document(view));
             }
         }
-        return DockerResponse.json(documents);
     }
 
     private static DockerResponse inspect(DockerRequest request) throws DockerApiException {

@@ -16,7 +16,6 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.GetServiceRequest;
-import dev.mure.v1.ListNetworksRequest;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.NodeView;
@@ -26,7 +25,6 @@ import dev.mure.v1.SentSpec;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.UpdateServiceRequest;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -36,6 +34,7 @@ import java.util.stream.Stream;
 final class ServiceEndpoints {
 
     private final RequestIdFactory requestIds;
+    private final ResponseCache inspectCache = new ResponseCache();
 
     ServiceEndpoints(RequestIdFactory requestIds) {
         this.requestIds = requestIds;
@@ -44,29 +43,31 @@ final class ServiceEndpoints {
     void addTo(DockerRouter router) {
         router.add("GET", "services", ServiceEndpoints::list)
                 .add("POST", "services/create", this::create)
-                .add("GET", "services/*", ServiceEndpoints::inspect)
+                .add("GET", "services/*", this::inspect)
                 .add("POST", "services/*/update", this::update)
                 .add("DELETE", "services/*", this::remove);
     }
 
     private static DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters = request.filters("id", "name", "label", "mode", "runtime");
-        List<ServiceView> services = request.call(ControlGrpc.getListServicesMethod(), ListServicesRequest.newBuilder()
+        return request.list(ControlGrpc.getListServicesMethod(), ListServicesRequest.newBuilder()
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllLabels(filters.labels("label"))
                 .setForDocker(true)
-                .build()).getServicesList();
+                .build()).render((page, documents) -> render(request, filters, page.getServicesList(), documents));
+    }
+
+    private static void render(DockerRequest request, ListFilters filters, List<ServiceView> services,
+            DockerList.Documents documents) throws DockerApiException {
         List<NetworkView> networks = networks(request, services);
         IngressAddresses ingress = IngressAddresses.of(request, services);
-        List<Object> documents = new ArrayList<>();
         for (ServiceView service : services) {
             if (filters.matches("mode", mode(service)::equals) && filters.matches("runtime", "container"::equals)) {
                 TemplateObject document = ingress.addTo(ServiceJson.of(service, networks, false), service);
                 documents.add(request.isTrue("status") ? withStatus(document, service) : document);
             }
         }
-        return DockerResponse.json(documents);
     }
 
     private static String mode(ServiceView service) {
@@ -78,8 +79,7 @@ final class ServiceEndpoints {
             throws DockerApiException {
         return services.stream().allMatch(service -> service.getSpec().getTask().getNetworksCount() == 0)
                 ? List.of()
-                : request.call(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance())
-                        .getNetworksList();
+                : NetworkEndpoints.listAll(request);
     }
 
     private static TemplateObject withStatus(TemplateObject document, ServiceView service) {
@@ -94,12 +94,12 @@ final class ServiceEndpoints {
                 GetServiceRequest.newBuilder().setService(request.id()).setForDocker(true).build()).getService();
     }
 
-    private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
+    private DockerResponse inspect(DockerRequest request) throws DockerApiException {
         ServiceView service = find(request);
         List<NetworkView> networks = networks(request, List.of(service));
         IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
         boolean insertDefaults = request.isTrue("insertDefaults");
-        return request.pollState().serviceCache.get(
+        return inspectCache.get(service.getId() + insertDefaults,
                 List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service),
                         insertDefaults),
                 () -> DockerResponse.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.docker;
 
+import com.google.protobuf.ByteString;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.features.MureVersion;
 import dev.mure.node.docker.ApiVersions;
@@ -31,7 +32,8 @@ final class SystemEndpoints {
     /** Adds the endpoints that clients call before any other request. */
     static void addPingAndVersion(DockerRouter router) {
         for (String method : List.of("GET", "HEAD")) {
-            router.add(method, "_ping", _ -> new DockerResponse.Buffered(200, "text/plain; charset=utf-8", "OK"));
+            router.add(method, "_ping",
+                    _ -> new DockerResponse.Buffered(200, "text/plain; charset=utf-8", ByteString.copyFromUtf8("OK")));
         }
         router.add("GET", "version", _ -> DockerResponse.json(version()));
     }

@@ -1,16 +1,19 @@
 package dev.mure.manager.api.docker;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.SpecDocument;
 import dev.mure.docker.SpecJson;
 import dev.mure.node.RandomId;
 import dev.mure.node.template.TemplateObject;
+import dev.mure.spec.SpecLimits;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
-import dev.mure.v1.Label;
-import dev.mure.v1.ListNetworksRequest;
 import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.ListTasksResponse;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.PortConfig;
@@ -26,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,11 +38,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskEndpoints {
 
+    private final LongPoll longPoll = new LongPoll();
+
     void addTo(DockerRouter router) {
-        router.add("GET", "tasks", TaskEndpoints::list).add("GET", "tasks/*", TaskEndpoints::inspect);
+        router.add("GET", "tasks", this::list).add("GET", "tasks/*", TaskEndpoints::inspect);
     }
 
-    private static DockerResponse list(DockerRequest request) throws DockerApiException {
+    private DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters =
                 request.filters("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date");
         for (String state : filters.of("desired-state")) {
@@ -50,56 +55,52 @@ final class TaskEndpoints {
         List<String> services = filters.of("service");
         boolean polling = !filters.of("_up-to-date").isEmpty() && services.size() == 1;
         if (polling) {
-            return LongPoll.respond(request, services.getFirst(), consistency -> list(request, filters, consistency));
+            return longPoll.respond(request, services.getFirst(), consistency -> list(request, filters, consistency));
         }
-        DockerResponse response = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
+        DockerResponse.Document response = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
         // Throttle 'docker stack rm --detach=false', which polls for the remaining tasks this way without any delay.
         if (filters.values().keySet().equals(Set.of("label"))
                 && request.pollState().recordAndCheckUnchanged(response)) {
+            request.reservation().settle(response.body().size());
             DockerRequest.pause();
         }
         return response;
     }
 
-    private static DockerResponse list(DockerRequest request, ListFilters filters, Consistency consistency)
+    private static DockerResponse.Document list(DockerRequest request, ListFilters filters, Consistency consistency)
             throws DockerApiException {
         ListTasksRequest.Builder requested = ListTasksRequest.newBuilder()
                 .setConsistency(consistency)
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllNodes(filters.of("node"))
+                .addAllLabels(filters.labels("label"))
                 .setWithSpec(true)
                 .setForDocker(true);
         filters.of("desired-state").forEach(state -> requested.addAllDesiredStates(parseStates(state)));
-        List<TaskView> tasks = tasks(request, requested, filters.of("service"));
-        TaskServices services = TaskServices.of(request, tasks, consistency);
-        return DockerResponse.json(documents(request, services, tasks.stream()
-                .filter(task -> filters.matches("service", value -> belongsTo(task, value))
-                        && filters.matches("runtime", "container"::equals)
-                        && filters.matchesLabels("label", services.labels(task))
-                        && filters.matches("_up-to-date", value -> value.equals("true") == task.getUpToDate()))
-                .toList()));
-    }
-
-    /**
-     * If all services are given by id, lists only their tasks. A removed service can still have tasks but is not found
-     * itself, so that case falls back to the unfiltered list.
-     */
-    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder requested,
-            List<String> services)
-            throws DockerApiException {
+        DockerList.Renderer<ListTasksResponse> renderer = (page, documents) -> {
+            TaskServices services = TaskServices.of(request, page.getTasksList(), consistency);
+            render(request, services, page.getTasksList().stream()
+                    .filter(task -> filters.matches("service", value -> belongsTo(task, value))
+                            && filters.matches("runtime", "container"::equals)
+                            && filters.matches("_up-to-date", value -> value.equals("true") == task.getUpToDate()))
+                    .toList(), documents::add);
+        };
+        // If all services are given by id, list only their tasks. A removed service can still have tasks but is not
+        // found itself, so that case falls back to the unfiltered list.
+        List<String> services = filters.of("service");
         if (!services.isEmpty() && services.stream().allMatch(RandomId::isId)) {
             try {
                 return request
-                        .call(ControlGrpc.getListTasksMethod(), requested.clone().addAllServices(services).build())
-                        .getTasksList();
+                        .list(ControlGrpc.getListTasksMethod(), requested.clone().addAllServices(services).build())
+                        .render(renderer);
             } catch (DockerApiException e) {
                 if (e.status() != 404) {
                     throw e;
                 }
             }
         }
-        return request.call(ControlGrpc.getListTasksMethod(), requested.build()).getTasksList();
+        return request.list(ControlGrpc.getListTasksMethod(), requested.build()).render(renderer);
     }
 
     private static boolean belongsTo(TaskView task, String service) {
@@ -115,9 +116,9 @@ final class TaskEndpoints {
     }
 
     static TaskView find(DockerRequest request) throws DockerApiException {
-        List<TaskView> found = request.call(ControlGrpc.getListTasksMethod(),
+        List<TaskView> found = request.list(ControlGrpc.getListTasksMethod(),
                 ListTasksRequest.newBuilder().addIds(request.id()).setWithSpec(true).setForDocker(true).build())
-                .getTasksList();
+                .readAll(ListTasksResponse::getTasksList);
         if (found.size() != 1) {
             throw found.isEmpty()
                     ? new DockerApiException(404, "task " + request.id() + " not found")
@@ -129,30 +130,27 @@ final class TaskEndpoints {
 
     private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
         List<TaskView> found = List.of(find(request));
-        return DockerResponse
-                .json(documents(request, TaskServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found)
-                        .getFirst());
+        List<Object> documents = new ArrayList<>();
+        render(request, TaskServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found, documents::add);
+        return DockerResponse.json(documents.getFirst());
     }
 
-    private static List<Object> documents(DockerRequest request, TaskServices services, List<TaskView> tasks)
-            throws DockerApiException {
+    private static void render(DockerRequest request, TaskServices services, List<TaskView> tasks,
+            Consumer<Object> documents) throws DockerApiException {
         List<NetworkView> networks = tasks.stream().allMatch(task -> task.getTask().getAddressesCount() == 0)
                 ? List.of()
-                : request.call(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance())
-                        .getNetworksList();
+                : NetworkEndpoints.listAll(request);
         IngressAddresses ingress =
                 IngressAddresses.of(request, tasks.stream().flatMap(task -> services.find(task).stream()).toList());
-        List<Object> documents = new ArrayList<>();
         // Thousands of tasks may share a revision.
         Map<RevisionId, Map<String, @Nullable Object>> specs = new HashMap<>();
         for (TaskView task : tasks) {
             Map<String, @Nullable Object> spec = specs.computeIfAbsent(
                     new RevisionId(task.getTask().getServiceId(), task.getTask().getRevision()), _ -> sentSpec(task));
             TemplateObject document = document(task, spec, services.isJob(task), networks);
-            documents.add(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
+            documents.accept(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
                     .orElse(document));
         }
-        return documents;
     }
 
     private record RevisionId(String serviceId, long number) {}
@@ -169,25 +167,15 @@ final class TaskEndpoints {
         static TaskServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
                 throws DockerApiException {
             Set<String> ids = tasks.stream().map(task -> task.getTask().getServiceId()).collect(Collectors.toSet());
-            return new TaskServices(request
-                    .call(ControlGrpc.getListServicesMethod(),
-                            // Each id in the filter costs a scan of all services.
-                            ListServicesRequest.newBuilder()
-                                    .setConsistency(consistency)
-                                    .addAllIds(ids.size() == 1 ? ids : Set.of())
-                                    .build())
-                    .getServicesList()
-                    .stream()
-                    .collect(Collectors.toMap(ServiceView::getId, Function.identity())));
-        }
-
-        /**
-         * Returns the service's labels. If the service has been removed, the container's labels still identify the
-         * task's stack.
-         */
-        List<Label> labels(TaskView task) {
-            return find(task).map(service -> service.getSpec().getLabelsList())
-                    .orElseGet(() -> task.getSpec().getContainer().getLabelsList());
+            Map<String, ServiceView> byId = new HashMap<>();
+            // An empty id, that of a task without a service, would match all services.
+            for (List<String> some : Iterables.partition(Sets.filter(ids, id -> !id.isEmpty()), SpecLimits.ELEMENTS)) {
+                request.list(ControlGrpc.getListServicesMethod(),
+                        ListServicesRequest.newBuilder().setConsistency(consistency).addAllIds(some).build())
+                        .readAll(ListServicesResponse::getServicesList)
+                        .forEach(service -> byId.put(service.getId(), service));
+            }
+            return new TaskServices(byId);
         }
 
         boolean isJob(TaskView task) {

@@ -1,13 +1,13 @@
 package dev.mure.manager.api.forwarding;
 
 import dev.mure.features.MethodRules;
+import dev.mure.manager.api.common.CapturedResponse;
 import dev.mure.manager.api.common.MethodSchema;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.node.Deadline;
 import io.grpc.Context;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Routes requests that only the leader can handle, whichever manager receives them: they run locally on the leader, and
@@ -72,37 +71,23 @@ public final class LeaderForwarding implements ServerInterceptor {
         if (!MethodRules.requiresLeader(MethodSchema.of(call.getMethodDescriptor()))) {
             return next.startCall(call, headers);
         }
-        // Request one more message than a unary call may have, so that a second one is delivered too.
-        call.request(2);
-        return new ForwardingListener<>(call, headers, next);
+        return CapturedResponse.onRequest(call, new ForwardedCall<>(call, headers, next)::respond);
     }
 
-    /** Waits for the complete request, then handles it on the caller's (virtual) thread. */
-    private final class ForwardingListener<Q, R> extends ServerCall.Listener<Q> {
+    /** Handles one request on the caller's (virtual) thread. */
+    private final class ForwardedCall<Q, R> {
+
         private final ServerCall<Q, R> call;
         private final Metadata headers;
         private final ServerCallHandler<Q, R> next;
-        private @Nullable Q request;
 
-        ForwardingListener(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        ForwardedCall(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
             this.call = call;
             this.headers = headers;
             this.next = next;
         }
 
-        @Override
-        public void onMessage(Q message) {
-            request = message;
-        }
-
-        @Override
-        public void onHalfClose() {
-            Q requestMessage = request;
-            if (requestMessage == null) {
-                Status empty = Status.INVALID_ARGUMENT.withDescription("the request has no message");
-                call.close(empty, Statuses.nothingChanged(empty));
-                return;
-            }
+        void respond(Q requestMessage) {
             try {
                 buildResponse(requestMessage).replay(call);
             } catch (InterruptedException e) {
@@ -112,19 +97,19 @@ public final class LeaderForwarding implements ServerInterceptor {
             }
         }
 
-        private Response<R> buildResponse(Q requestMessage) throws InterruptedException {
+        private CapturedResponse<R> buildResponse(Q requestMessage) throws InterruptedException {
             boolean forwarded = headers.containsKey(LeaderClient.FORWARDED);
             Deadline deadline = Deadline.after(waitBudget(forwarded ? TERM_OPEN_TIMEOUT : timeout, timeLeft()));
             while (true) {
                 int generation = leaderChanges.generation();
                 String lastFailure;
                 if (decisions.isLeader()) {
-                    Response<R> local = handleLocally(requestMessage);
-                    if (!Statuses.isNotLeading(local.status, local.trailers)) {
+                    CapturedResponse<R> local = CapturedResponse.of(call, headers, next, requestMessage);
+                    if (!Statuses.isNotLeading(local.status(), local.trailers())) {
                         return local;
                     }
                     lastFailure =
-                            Objects.requireNonNullElse(local.status.getDescription(),
+                            Objects.requireNonNullElse(local.status().getDescription(),
                                     "this manager is no longer the leader");
                 } else if (forwarded) {
                     if (!leader.isSelfElected()) {
@@ -134,10 +119,10 @@ public final class LeaderForwarding implements ServerInterceptor {
                 } else {
                     switch (leader.forward(call.getMethodDescriptor(), requestMessage, timeLeft())) {
                         case LeaderClient.Outcome.Succeeded<R>(R message) -> {
-                            return new Response<>(new Metadata(), Optional.of(message), Status.OK, new Metadata());
+                            return CapturedResponse.success(message);
                         }
                         case LeaderClient.Outcome.Failed<R>(Status status, Metadata trailers) -> {
-                            return new Response<>(new Metadata(), Optional.empty(), status, trailers);
+                            return CapturedResponse.failure(status, trailers);
                         }
                         case LeaderClient.Outcome.NotApplied<R>(String reason) -> lastFailure = reason;
                     }
@@ -153,22 +138,14 @@ public final class LeaderForwarding implements ServerInterceptor {
             }
         }
 
-        private Response<R> handleLocally(Q requestMessage) {
-            CapturingCall<Q, R> capturing = new CapturingCall<>(call);
-            ServerCall.Listener<Q> listener = next.startCall(capturing, headers);
-            listener.onMessage(requestMessage);
-            listener.onHalfClose();
-            return capturing.buildResponse();
-        }
-
-        private static <R> Response<R> quorumLost(String description) {
+        private static <R> CapturedResponse<R> quorumLost(String description) {
             StatusException lost = Statuses.quorumLost(description);
-            return new Response<>(new Metadata(), Optional.empty(), lost.getStatus(), Statuses.trailers(lost));
+            return CapturedResponse.failure(lost.getStatus(), Statuses.trailers(lost));
         }
 
-        private static <R> Response<R> notLeading(String description) {
+        private static <R> CapturedResponse<R> notLeading(String description) {
             StatusRuntimeException error = Statuses.notLeading(description);
-            return new Response<>(new Metadata(), Optional.empty(), error.getStatus(), Statuses.trailers(error));
+            return CapturedResponse.failure(error.getStatus(), Statuses.trailers(error));
         }
     }
 
@@ -188,58 +165,5 @@ public final class LeaderForwarding implements ServerInterceptor {
                 .filter(left -> left < MAX_TIME_LEFT.toNanos())
                 .map(Duration::ofNanos)
                 .orElse(MAX_TIME_LEFT);
-    }
-
-    private record Response<R>(Metadata headers, Optional<R> message, Status status, Metadata trailers) {
-
-        void replay(ServerCall<?, R> call) {
-            if (call.isCancelled()) {
-                return;
-            }
-            if (message.isPresent()) {
-                call.sendHeaders(headers);
-                call.sendMessage(message.get());
-            }
-            call.close(status, trailers);
-        }
-    }
-
-    /** Holds back a handler's response until it is known to be final. */
-    private static final class CapturingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        private Metadata headers = new Metadata();
-        private Optional<R> message = Optional.empty();
-        private @Nullable Response<R> response;
-
-        CapturingCall(ServerCall<Q, R> call) {
-            super(call);
-        }
-
-        @Override
-        public void request(int numMessages) {
-            // The message has already been received.
-        }
-
-        @Override
-        public void sendHeaders(Metadata headers) {
-            this.headers = headers;
-        }
-
-        @Override
-        public void sendMessage(R message) {
-            this.message = Optional.of(message);
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            response = new Response<>(headers, message, status, trailers);
-        }
-
-        Response<R> buildResponse() {
-            return response == null
-                    ? new Response<>(headers, Optional.empty(),
-                            Status.INTERNAL.withDescription("the request got no response"),
-                            new Metadata())
-                    : response;
-        }
     }
 }

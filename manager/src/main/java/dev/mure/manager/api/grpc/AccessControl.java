@@ -37,6 +37,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -50,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl implements ServerInterceptor {
 
     private static final Attributes.Key<Peer> PEER = Attributes.Key.create("mure-peer");
-    private static final Attributes.Key<Boolean> TOO_MANY_CONNECTIONS =
+    private static final Attributes.Key<String> TOO_MANY_CONNECTIONS =
             Attributes.Key.create("mure-too-many-connections");
     /** The method called by nodes that have no certificate yet, or no valid one. */
     private static final String ENROLMENT_METHOD = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
@@ -109,8 +110,9 @@ public final class AccessControl implements ServerInterceptor {
             @Override
             public Attributes transportReady(Attributes attributes) {
                 Peer peer = identifyPeer(attributes);
-                return attributes.toBuilder().set(PEER, peer)
-                        .set(TOO_MANY_CONNECTIONS, !connections.onOpened(peer.name())).build();
+                Attributes.Builder known = attributes.toBuilder().set(PEER, peer);
+                connections.onOpened(peer).ifPresent(message -> known.set(TOO_MANY_CONNECTIONS, message));
+                return known.build();
             }
 
             @Override
@@ -118,7 +120,7 @@ public final class AccessControl implements ServerInterceptor {
                 // A connection whose handshake failed has no peer.
                 Peer peer = attributes == null ? null : attributes.get(PEER);
                 if (peer != null) {
-                    connections.onClosed(peer.name());
+                    connections.onClosed(peer);
                 }
             }
         };
@@ -196,9 +198,9 @@ public final class AccessControl implements ServerInterceptor {
 
     /** Checks the connection and rate limits. Calls that a manager forwards were already counted by that manager. */
     private Optional<Status> checkLimits(ServerCall<?, ?> call, Peer peer) {
-        if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY_CONNECTIONS))) {
-            return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections from " + peer.name()
-                    + ": at most " + Limits.CONNECTIONS_PER_PEER + " at a time"));
+        String tooMany = call.getAttributes().get(TOO_MANY_CONNECTIONS);
+        if (tooMany != null) {
+            return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription(tooMany));
         }
         boolean rateLimited = peer.caller.kind() == Caller.Kind.NOBODY
                 || (peer.caller.kind() != Caller.Kind.MANAGER
@@ -352,19 +354,29 @@ public final class AccessControl implements ServerInterceptor {
     private static final class ConnectionCounts {
 
         private final ConcurrentMap<String, Integer> open = new ConcurrentHashMap<>();
+        private final AtomicInteger operators = new AtomicInteger();
 
-        /**
-         * Counts a new connection.
-         *
-         * @return true if the peer is still within its limit
-         */
-        boolean onOpened(String peer) {
-            return open.merge(peer, 1, Integer::sum) <= Limits.CONNECTIONS_PER_PEER;
+        /** Counts a new connection. Returns the error message for its calls if it exceeds a limit. */
+        Optional<String> onOpened(Peer peer) {
+            int ofOperators = peer.operatorCertificate.isPresent() ? operators.incrementAndGet() : 0;
+            if (open.merge(peer.name, 1, Integer::sum) > Limits.CONNECTIONS_PER_PEER) {
+                return Optional.of(tooMany(peer.name, Limits.CONNECTIONS_PER_PEER));
+            }
+            return ofOperators > Limits.OPERATOR_CONNECTIONS
+                    ? Optional.of(tooMany("all operators", Limits.OPERATOR_CONNECTIONS))
+                    : Optional.empty();
         }
 
-        /** Counts a closed connection, whether or not it was within the limit. */
-        void onClosed(String peer) {
-            open.computeIfPresent(peer, (_, count) -> count == 1 ? null : count - 1);
+        private static String tooMany(String source, int limit) {
+            return "too many connections from " + source + ": at most " + limit + " at a time";
+        }
+
+        /** Counts a closed connection, whether or not it was within the limits. */
+        void onClosed(Peer peer) {
+            if (peer.operatorCertificate.isPresent()) {
+                operators.decrementAndGet();
+            }
+            open.computeIfPresent(peer.name, (_, count) -> count == 1 ? null : count - 1);
         }
     }
 }

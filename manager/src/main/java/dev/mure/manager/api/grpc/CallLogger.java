@@ -3,6 +3,7 @@ package dev.mure.manager.api.grpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.v1.RequestId;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -124,7 +125,7 @@ public final class CallLogger implements ServerInterceptor {
         }
 
         void end(Status status) {
-            if (ended.compareAndSet(false, true)) {
+            if (!ResponseBudget.willRepeatCurrentCall() && ended.compareAndSet(false, true)) {
                 Duration latency = Duration.ofNanos(nanoTime.getAsLong() - startNanos);
                 String method = method();
                 listener.onCompleted(method, status.getCode(), latency);

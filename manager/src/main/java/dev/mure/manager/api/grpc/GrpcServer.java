@@ -1,6 +1,7 @@
 package dev.mure.manager.api.grpc;
 
 import dev.mure.manager.api.common.HealthReasonInterceptor;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.state.limits.Limits;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -42,14 +43,19 @@ public final class GrpcServer implements AutoCloseable {
      * @param notServingReason the reason why this manager cannot serve, if any
      * @param services the services, with their interceptors
      */
-    public GrpcServer(InetSocketAddress address, SslContext tls, AccessControl access,
+    public GrpcServer(InetSocketAddress address, SslContext tls, AccessControl access, ResponseBudget budget,
             Supplier<Optional<String>> notServingReason, List<ServerServiceDefinition> services) {
+        ReadCallLimit readLimit = new ReadCallLimit(handlers);
         NettyServerBuilder builder =
                 NettyServerBuilder.forAddress(address, ServerNegotiator.credentials(tls, handshakes))
                         .addTransportFilter(access.transportFilter())
+                        // The last interceptor runs first.
+                        .intercept(new BudgetInterceptor(budget))
                         .intercept(access)
+                        .intercept(readLimit)
                         .handshakeTimeout(Limits.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                        .executor(handlers)
+                        .directExecutor()
+                        .callExecutor(readLimit)
                         .maxInboundMessageSize(Limits.MESSAGE_BYTES)
                         .maxInboundMetadataSize(Limits.HEADER_BYTES)
                         // By default the window grows to 8 MB per call.

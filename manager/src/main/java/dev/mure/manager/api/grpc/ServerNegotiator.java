@@ -16,9 +16,9 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 
 /**
- * Negotiates TLS on a manager's port, with two additions that gRPC's public API lacks. It closes new connections while
- * the {@link HandshakeExecutor} is overloaded, and it enlarges the flow control window of {@linkplain BulkCalls bulk
- * calls}.
+ * Negotiates TLS on a manager's port, with three additions that gRPC's public API lacks. It closes new connections while
+ * the {@link HandshakeExecutor} is overloaded, it enlarges the flow control window of {@linkplain BulkCalls bulk
+ * calls}, and it installs the {@link GrpcConnection}.
  */
 final class ServerNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
 
@@ -51,7 +51,7 @@ final class ServerNegotiator implements InternalProtocolNegotiator.ProtocolNegot
             };
         }
         windows.install(handler, headers -> headers.get(AsciiString.cached(BulkCalls.HEADER)) != null);
-        return tls.newHandler(handler);
+        return new GrpcConnection(tls.newHandler(handler));
     }
 
     @Override

@@ -1,7 +1,11 @@
 package dev.mure.manager.api.http;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.MethodSchema;
+import dev.mure.manager.api.common.ResponseBudget;
+import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import io.grpc.CallOptions;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -38,12 +43,15 @@ import org.eclipse.jetty.util.Callback;
 public final class ConnectBridge extends Handler.Abstract {
 
     private static final int MAX_TIMEOUT_DIGITS = 10;
+    /** Estimates the size of a message in JSON, before it is serialized. */
+    private static final int JSON_EXPANSION = 3;
     private static final byte[] EMPTY_END = "{}".getBytes(StandardCharsets.UTF_8);
 
     private final Map<String, MethodDescriptor<Message, Message>> methods = new HashMap<>();
     private final List<String> servicePaths;
     private final InProcessChannel inProcess;
     private final Authenticator authenticator;
+    private final ResponseBudget budget;
     private final HttpTimeouts timeouts;
 
     /** Identifies the caller of an HTTP request. */
@@ -71,9 +79,11 @@ public final class ConnectBridge extends Handler.Abstract {
     /**
      * @param timeouts the time limits for clients
      */
-    public ConnectBridge(InProcessChannel inProcess, Authenticator authenticator, HttpTimeouts timeouts) {
+    public ConnectBridge(InProcessChannel inProcess, Authenticator authenticator, ResponseBudget budget,
+            HttpTimeouts timeouts) {
         this.inProcess = inProcess;
         this.authenticator = authenticator;
+        this.budget = budget;
         this.timeouts = timeouts;
         servicePaths =
                 inProcess.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/')
@@ -118,28 +128,43 @@ public final class ConnectBridge extends Handler.Abstract {
             rejectContentType(response, callback, "application/proto or application/json");
             return;
         }
-        byte[] body;
-        try {
-            Channel channel = inProcess.forCaller(authenticator.authenticate(request));
+        ResponseBody body = new ResponseBody(request, response);
+        try (Reservation reservation = budget.open(body)) {
+            Channel channel = inProcess.forCaller(authenticator.authenticate(request), reservation);
             requireIdentityEncoding(request, "Content-Encoding");
             CallOptions options = callOptions(request);
             Message message = parse(codec.get(), RequestBody.read(request, timeouts.body()), method);
-            body = codec.get().write(ClientCalls.blockingUnaryCall(channel, method, options, message));
+            Supplier<Result> call = () -> {
+                try {
+                    Message result = ClientCalls.blockingUnaryCall(channel, method, options, message);
+                    reservation.settle(result.getSerializedSize());
+                    return new Result.Success(result);
+                } catch (StatusRuntimeException e) {
+                    return new Result.Failure(ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
+                }
+            };
+            switch (method.isSafe() ? reservation.build(call) : call.get()) {
+                case Result.Success(Message result) -> {
+                    body.setHead(200, "application/" + codec.get().id());
+                    if (codec.get() == MessageCodec.PROTO) {
+                        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, result.getSerializedSize());
+                    }
+                    body.finish(out -> codec.get().write(result, out), timeouts.response(), callback);
+                }
+                case Result.Failure(ConnectErrorBody error) -> JsonResponse.error(response, callback, error);
+            }
         } catch (StatusException e) {
-            // The request was rejected before the call.
+            // The request was rejected before the call, or it is a read.
             JsonResponse.error(response, callback,
                     ConnectErrorBody.of(e.getStatus(), Statuses.nothingChanged(e.getStatus())));
-            return;
-        } catch (StatusRuntimeException e) {
-            JsonResponse.error(response, callback, ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
-            return;
-        } catch (IOException e) {
-            JsonResponse.error(response, callback,
-                    Status.INTERNAL.withDescription("can't serialize the response: " + e.getMessage()));
-            return;
         }
-        JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeouts.response()), 200,
-                "application/" + codec.get().id(), body);
+    }
+
+    private sealed interface Result {
+
+        record Success(Message message) implements Result {}
+
+        record Failure(ConnectErrorBody error) implements Result {}
     }
 
     private void handleServerStreaming(MethodDescriptor<Message, Message> method, Request request, Response response,
@@ -155,6 +180,9 @@ public final class ConnectBridge extends Handler.Abstract {
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         ByteBuffer end;
         Context.CancellableContext context = Context.current().withCancellation();
+        ResponseBody body = new ResponseBody(request, response);
+        Reservation reservation = budget.open(body);
+        context.addListener(_ -> reservation.close(), Runnable::run);
         try {
             Channel channel = inProcess.forCaller(authenticator.authenticate(request));
             requireIdentityEncoding(request, "Connect-Content-Encoding");
@@ -164,9 +192,14 @@ public final class ConnectBridge extends Handler.Abstract {
             DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client disconnected")));
             Iterator<Message> messages =
                     context.call(() -> ClientCalls.blockingServerStreamingCall(channel, method, options, message));
-            StreamBody body = new StreamBody(response, timeouts.message());
             while (messages.hasNext()) {
-                body.write(StreamFrame.of(StreamFrame.MESSAGE, codec.get().write(messages.next())));
+                Message next = messages.next();
+                if (MethodSchema.isWatch(method)) {
+                    int expansion = codec.get() == MessageCodec.JSON ? JSON_EXPANSION : 1;
+                    reservation.awaitAndCharge((long) next.getSerializedSize() * expansion);
+                }
+                send(codec.get().serialize(next), body);
+                reservation.settle(0);
             }
             end = successFrame();
         } catch (StatusException e) {
@@ -184,6 +217,10 @@ public final class ConnectBridge extends Handler.Abstract {
             context.cancel(null);
         }
         response.write(true, end, callback);
+    }
+
+    private void send(ByteString message, ResponseBody body) throws IOException {
+        body.write(out -> StreamFrame.write(message, out), timeouts.message());
     }
 
     private void handleDuplex(MethodDescriptor<Message, Message> method, Request request, Response response,

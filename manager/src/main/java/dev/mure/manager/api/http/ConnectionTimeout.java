@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /** Closes a connection when an operation on it takes too long, even if the connection is not idle. */
@@ -22,15 +21,6 @@ final class ConnectionTimeout implements AutoCloseable {
         return new ConnectionTimeout(
                 request.getComponents().getScheduler().schedule(endPoint::close, timeout.toMillis(),
                         TimeUnit.MILLISECONDS));
-    }
-
-    /**
-     * Starts a timeout that is cancelled when the returned callback completes, that is, when the response has been
-     * sent.
-     */
-    static Callback until(Callback callback, Request request, Duration timeout) {
-        ConnectionTimeout timer = of(request, timeout);
-        return Callback.from(callback, timer::close);
     }
 
     @Override

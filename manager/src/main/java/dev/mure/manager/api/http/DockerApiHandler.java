@@ -1,5 +1,8 @@
 package dev.mure.manager.api.http;
 
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.ResponseBudget;
+import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.docker.DockerApi;
 import dev.mure.manager.api.docker.DockerApiException;
 import dev.mure.manager.api.docker.DockerRequest;
@@ -9,17 +12,17 @@ import dev.mure.manager.state.limits.HttpTimeouts;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URLDecoder;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -36,21 +39,31 @@ public final class DockerApiHandler extends Handler.Abstract {
     private final InProcessChannel inProcess;
     private final ConnectBridge.Authenticator authenticator;
     private final DockerApi api;
+    private final ResponseBudget budget;
     private final HttpTimeouts timeouts;
 
     /**
      * @param timeouts the time limits for clients
      */
     public DockerApiHandler(InProcessChannel inProcess, ConnectBridge.Authenticator authenticator, DockerApi api,
-            HttpTimeouts timeouts) {
+            ResponseBudget budget, HttpTimeouts timeouts) {
         this.inProcess = inProcess;
         this.authenticator = authenticator;
         this.api = api;
+        this.budget = budget;
         this.timeouts = timeouts;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
+        ResponseBody body = new ResponseBody(request, response);
+        try (Reservation reservation = budget.open(body)) {
+            return handle(request, response, callback, body, reservation);
+        }
+    }
+
+    private boolean handle(Request request, Response response, Callback callback, ResponseBody body,
+            Reservation reservation) {
         DockerResponse dockerResponse;
         // The calls behind a streamed response start in this context, so that they are cancelled when the request ends.
         Context.CancellableContext context = Context.current().withCancellation();
@@ -60,7 +73,9 @@ public final class DockerApiHandler extends Handler.Abstract {
             if (path.isEmpty()) {
                 return false;
             }
-            dockerResponse = api.handle(toDockerRequest(request, path.get()));
+            DockerRequest parsed = toDockerRequest(request, path.get(), reservation);
+            Supplier<DockerResponse> builder = () -> settled(reservation, () -> api.handle(parsed));
+            dockerResponse = parsed.method().equals("GET") ? reservation.build(builder) : builder.get();
         } catch (DockerApiException e) {
             dockerResponse = DockerResponse.of(e);
         } catch (StatusException e) {
@@ -73,18 +88,62 @@ public final class DockerApiHandler extends Handler.Abstract {
         response.getHeaders().put("Ostype", "linux");
         response.getHeaders().put("Swarm", api.swarmStatus());
         switch (dockerResponse) {
-            case DockerResponse.Buffered(int status, String contentType, String text) -> JsonResponse.send(response,
-                    ConnectionTimeout.until(callback, request, timeouts.response()), status, contentType,
-                    text.getBytes(StandardCharsets.UTF_8));
+            case DockerResponse.Buffered(int status, String contentType, ByteString bytes) -> {
+                body.setHead(status, contentType);
+                response.getHeaders().put(HttpHeader.CONTENT_LENGTH, bytes.size());
+                body.finish(bytes::writeTo, timeouts.response(), callback);
+            }
+            case DockerResponse.Partial first -> {
+                body.setHead(200, DockerResponse.JSON);
+                sendParts(first, body, reservation, callback);
+            }
             case DockerResponse.Streamed(String contentType, DockerResponse.BodyWriter writer) -> {
                 response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
-                stream(writer, request, response, callback, context);
+                stream(writer, request, response, body, callback, context);
             }
         }
         return true;
     }
 
-    private DockerRequest toDockerRequest(Request request, List<String> path) throws StatusException {
+    private interface Builder {
+        DockerResponse build() throws DockerApiException;
+    }
+
+    /** Builds a response, and leaves only its body charged. Returns a failure as an error response. */
+    private static DockerResponse settled(Reservation reservation, Builder builder) {
+        try {
+            DockerResponse response = builder.build();
+            reservation.settle(response instanceof DockerResponse.Document document ? document.body().size() : 0);
+            return response;
+        } catch (DockerApiException e) {
+            return DockerResponse.of(e);
+        } catch (StatusRuntimeException e) {
+            return DockerResponse.of(DockerApiException.of(e.getStatus()));
+        }
+    }
+
+    /** Aborts the connection if a later part fails, so that the list cannot look complete. */
+    private void sendParts(DockerResponse.Partial first, ResponseBody body, Reservation reservation,
+            Callback callback) {
+        DockerResponse part = first;
+        try {
+            while (part instanceof DockerResponse.Partial(ByteString bytes, DockerResponse.Renderer rest)) {
+                body.write(bytes::writeTo, timeouts.response());
+                part = reservation.build(() -> settled(reservation, rest::render));
+            }
+        } catch (IOException | StatusException e) {
+            callback.failed(e);
+            return;
+        }
+        if (part instanceof DockerResponse.Buffered last && last.status() == 200) {
+            body.finish(last.body()::writeTo, timeouts.response(), callback);
+        } else {
+            callback.failed(new IOException("a page of the list could not be read"));
+        }
+    }
+
+    private DockerRequest toDockerRequest(Request request, List<String> path, Reservation reservation)
+            throws StatusException {
         Map<String, String> query = new HashMap<>();
         List<String> segments;
         try {
@@ -102,7 +161,8 @@ public final class DockerApiHandler extends Handler.Abstract {
         return new DockerRequest(request.getMethod(), segments, query,
                 Objects.requireNonNullElse(request.getHeaders().get("X-Registry-Auth"), ""),
                 new String(RequestBody.read(request, timeouts.body()), StandardCharsets.UTF_8),
-                inProcess.forCaller(authenticator.authenticateClusterWide(request, "Docker's API")),
+                inProcess.forCaller(authenticator.authenticateClusterWide(request, "Docker's API"), reservation),
+                reservation,
                 pollState(request));
     }
 
@@ -116,21 +176,17 @@ public final class DockerApiHandler extends Handler.Abstract {
         return created;
     }
 
-    private void stream(DockerResponse.BodyWriter writer, Request request, Response response, Callback callback,
+    private void stream(DockerResponse.BodyWriter writer, Request request, Response response, ResponseBody body,
+            Callback callback,
             Context.CancellableContext context) {
         // Do not reuse the connection, so that a disconnect can be detected while nothing is being sent.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        if (request.getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-            // docker-py treats a stream that is not chunked as an error.
-            response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
-        }
         DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client disconnected")));
-        StreamBody body = new StreamBody(response, timeouts.message());
         try {
             // Flush the headers, because clients wait for them before they wait for lines.
-            body.write(BufferUtil.EMPTY_BUFFER);
+            body.write(ByteString.EMPTY::writeTo, timeouts.message());
             context.call(() -> {
-                writer.writeTo(bytes -> body.write(ByteBuffer.wrap(bytes)));
+                writer.writeTo(bytes -> body.write(out -> out.write(bytes), timeouts.message()));
                 return true;
             });
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);

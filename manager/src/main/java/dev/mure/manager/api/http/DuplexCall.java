@@ -97,7 +97,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> forwardInput(call));
         try {
             for (Message next = call.read(); next != null; next = call.read()) {
-                write(StreamFrame.of(StreamFrame.MESSAGE, codec.write(next)));
+                write(StreamFrame.of(StreamFrame.MESSAGE, codec.serialize(next).toByteArray()));
             }
             write(ConnectBridge.successFrame());
         } catch (StatusException e) {

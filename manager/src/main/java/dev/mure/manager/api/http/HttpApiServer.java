@@ -152,6 +152,8 @@ public final class HttpApiServer implements AutoCloseable {
         configuration.setSendServerVersion(false);
         configuration.setSendDateHeader(false);
         configuration.setRequestHeaderSize(Limits.HTTP_HEADER_BYTES);
+        // The cache would take 100 KB on each connection that is reused.
+        configuration.setHeaderCacheSize(0);
         configuration.setHttpCompliance(HttpCompliance.RFC7230);
         return new HttpConnectionFactory(configuration);
     }

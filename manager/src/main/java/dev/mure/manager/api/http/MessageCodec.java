@@ -1,11 +1,16 @@
 package dev.mure.manager.api.http;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import java.io.BufferedWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
@@ -19,8 +24,8 @@ enum MessageCodec {
         }
 
         @Override
-        byte[] write(Message message) {
-            return message.toByteArray();
+        void write(Message message, OutputStream out) throws IOException {
+            message.writeTo(out);
         }
     },
     JSON {
@@ -34,15 +39,22 @@ enum MessageCodec {
         }
 
         @Override
-        byte[] write(Message message) throws InvalidProtocolBufferException {
-            return JsonFormat.printer().omittingInsignificantWhitespace().print(message)
-                    .getBytes(StandardCharsets.UTF_8);
+        void write(Message message, OutputStream out) throws IOException {
+            Writer text = new BufferedWriter(new OutputStreamWriter(out, StandardCharsets.UTF_8), 1 << 10);
+            JsonFormat.printer().omittingInsignificantWhitespace().appendTo(message, text);
+            text.flush();
         }
     };
 
     abstract Message parse(byte[] bytes, Message prototype) throws IOException;
 
-    abstract byte[] write(Message message) throws IOException;
+    abstract void write(Message message, OutputStream out) throws IOException;
+
+    ByteString serialize(Message message) throws IOException {
+        ByteString.Output bytes = ByteString.newOutput();
+        write(message, bytes);
+        return bytes.toByteString();
+    }
 
     /** Returns the codec for a content type, ignoring parameters such as the charset. */
     static Optional<MessageCodec> ofContentType(String contentType, String prefix) {

@@ -1,5 +1,8 @@
 package dev.mure.manager.api.http;
 
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /** The frame around each message of a stream: one byte of flags, four bytes of length, then the message. */
@@ -14,6 +17,12 @@ final class StreamFrame {
     static final byte PING = 4;
 
     private StreamFrame() {}
+
+    /** Writes a message without copying it. */
+    static void write(ByteString message, OutputStream out) throws IOException {
+        out.write(ByteBuffer.allocate(HEADER_BYTES).put(MESSAGE).putInt(message.size()).array());
+        message.writeTo(out);
+    }
 
     static ByteBuffer of(byte flags, byte[] message) {
         return ByteBuffer.allocate(HEADER_BYTES + message.length).put(flags).putInt(message.length).put(message).flip();

@@ -1,6 +1,7 @@
 package dev.mure.manager.lifecycle.unlock;
 
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.docker.DockerApi;
 import dev.mure.manager.api.grpc.LockedControl;
 import dev.mure.manager.api.http.ConnectBridge;
@@ -44,9 +45,10 @@ final class UnlockServer {
         this.file = file;
         this.clusterId = clusterId;
         inProcess = new InProcessChannel(List.of(LockedControl.of(this::unlock)));
+        ResponseBudget budget = ResponseBudget.ofHeap();
         server = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT,
-                List.of(new ConnectBridge(inProcess, _ -> Caller.LOCAL_OPERATOR, HttpTimeouts.DEFAULT),
-                        new DockerApiHandler(inProcess, _ -> Caller.LOCAL_OPERATOR, DockerApi.locked(),
+                List.of(new ConnectBridge(inProcess, _ -> Caller.LOCAL_OPERATOR, budget, HttpTimeouts.DEFAULT),
+                        new DockerApiHandler(inProcess, _ -> Caller.LOCAL_OPERATOR, DockerApi.locked(), budget,
                                 HttpTimeouts.DEFAULT),
                         new HealthHandler(() -> Optional.of(LockedControl.LOCKED_MESSAGE))));
     }

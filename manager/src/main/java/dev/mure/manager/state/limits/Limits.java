@@ -42,6 +42,8 @@ public final class Limits {
      * address.
      */
     public static final int CONNECTIONS_PER_PEER = 64;
+    /** Maximum number of connections to the gRPC port of all operators together. */
+    public static final int OPERATOR_CONNECTIONS = 2_000;
     /** Maximum unread bytes per call on the gRPC port; every client that follows a log has one call per task. */
     public static final int FLOW_CONTROL_WINDOW_BYTES = 64 << 10;
     /** Maximum number of calls per manager that get a large window for an image, a command or a forwarded port. */
@@ -72,6 +74,19 @@ public final class Limits {
     public static final int IMAGE_VERSIONS = 2_000;
     /** Maximum number of HTTP connections per manager. */
     public static final int HTTP_CONNECTIONS = 2_000;
+
+    /** Maximum number of open reads of the Control API on the gRPC port, watches included. */
+    public static final int READS = 4_000;
+    /** Number of reads that each connection may have open even beyond {@link #READS}. */
+    public static final int GUARANTEED_READS = 4;
+    /** A response of at most this size does not count against the budget for responses. */
+    public static final int SMALL_RESPONSE_BYTES = 16 << 10;
+    /** A response of at most this size does not wait behind larger ones. */
+    public static final int MEDIUM_RESPONSE_BYTES = 256 << 10;
+    /** Maximum time that a response waits for its share of the budget. */
+    public static final Duration RESPONSE_WAIT = Duration.ofSeconds(60);
+    /** A client that reads nothing for this long is disconnected if responses are waiting for the budget. */
+    public static final Duration RESPONSE_STALL = Duration.ofSeconds(10);
 
     /** Timeout for a TLS handshake on the gRPC port. */
     public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);

@@ -108,6 +108,7 @@ public final class InMemoryManager implements AutoCloseable {
     public static final TestTrust TRUST = new TestTrust(CLUSTER_ID);
 
     public final String id;
+    public final ResponseBudget budget = new ResponseBudget(32 << 20, Duration.ofSeconds(60));
     public final FakeState state;
     public final ImmediateDecisions decisions;
     private final RouteAcks routeAcks = new RouteAcks();
@@ -379,7 +380,7 @@ public final class InMemoryManager implements AutoCloseable {
                 ServerInterceptors.intercept(
                         new EnrolmentService(decisions, TRUST.random, InstantSource.system()), forwarding));
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), GrpcTls.server(tls),
-                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services);
+                new AccessControl(state, InstantSource.system(), System::nanoTime), budget, Optional::empty, services);
         server.start();
     }
 

@@ -9,6 +9,7 @@ import dev.mure.manager.api.common.BytesMarshaller;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.MethodSchema;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.common.TestTrust;
 import dev.mure.manager.api.forwarding.LeaderClient;
@@ -101,7 +102,8 @@ class AccessMatrixTest {
         }
         state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
-                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty,
+                new AccessControl(state, InstantSource.system(), System::nanoTime), ResponseBudget.ofHeap(),
+                Optional::empty,
                 stubServices(MURE_SERVICES));
         server.start();
     }

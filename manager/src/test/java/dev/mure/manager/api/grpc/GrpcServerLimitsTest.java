@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.TestOperator;
 import dev.mure.manager.api.common.TestTrust;
 import dev.mure.manager.api.streams.BlockingCall;
@@ -116,7 +117,7 @@ class GrpcServerLimitsTest {
         InstantSource clock = wallTime::get;
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))),
-                new AccessControl(state, clock, nanos::get), Optional::empty,
+                new AccessControl(state, clock, nanos::get), ResponseBudget.ofHeap(), Optional::empty,
                 List.of(new Shells().bindService(),
                         new EnrolmentGrpc.EnrolmentImplBase() {}.bindService(), new StalledStreams().bindService()));
         server.start();

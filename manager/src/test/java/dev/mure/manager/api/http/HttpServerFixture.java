@@ -79,9 +79,13 @@ abstract class HttpServerFixture {
         server = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
                 Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).serverContext())),
-                timeouts, List.of(new ProbeHandler(), new ConnectBridge(inProcessChannel, authentication, timeouts),
-                        new DockerApiHandler(inProcessChannel, authentication, new DockerApi(new Random(1)), timeouts),
-                        new HealthHandler(() -> notReadyReason), new MetricsHandler("/metrics", authentication, () -> {
+                timeouts,
+                List.of(new ProbeHandler(),
+                        new ConnectBridge(inProcessChannel, authentication, manager.budget, timeouts),
+                        new DockerApiHandler(inProcessChannel, authentication, new DockerApi(new Random(1)),
+                                manager.budget, timeouts),
+                        new HealthHandler(() -> notReadyReason),
+                        new MetricsHandler("/metrics", authentication, manager.budget, () -> {
                             throw new AssertionError("no test may get the metrics");
                         })));
         server.start();

@@ -112,6 +112,15 @@ public final class RawHttp implements AutoCloseable {
     }
 
     ByteString readBody(Head head) throws IOException {
+        if ("chunked".equals(head.headers.get("transfer-encoding"))) {
+            ByteString body = ByteString.EMPTY;
+            for (int size = Integer.parseInt(readLine(), 16); size > 0; size = Integer.parseInt(readLine(), 16)) {
+                body = body.concat(ByteString.copyFrom(in.readNBytes(size)));
+                readLine();
+            }
+            readLine();
+            return body;
+        }
         return ByteString.copyFrom(
                 in.readNBytes(Integer.parseInt(head.headers.getOrDefault("content-length", "0"))));
     }

@@ -47,7 +47,7 @@ public final class NodeViews {
     ResultPage<NodeView> list(ClusterState state, ListNodesRequest request)
             throws RejectedException, InterruptedException {
         String leaderId = leadership.leaderId().orElse("");
-        Predicate<String> reachable = reachability(leaderId, request.getConsistency());
+        Predicate<String> reachable = reachability(state, leaderId, request.getConsistency());
         return ResultPage.of(
                 state.nodes().stream()
                         .filter(node -> ServiceQuery.matchesAnyPrefix(request.getIdsList(), node.getId())
@@ -76,7 +76,8 @@ public final class NodeViews {
                 : node;
     }
 
-    private Predicate<String> reachability(String leaderId, Consistency consistency) throws InterruptedException {
+    private Predicate<String> reachability(ClusterState state, String leaderId, Consistency consistency)
+            throws InterruptedException {
         if (leaderId.equals(selfId)) {
             return leadership::isInContactWith;
         }
@@ -84,7 +85,8 @@ public final class NodeViews {
             return id -> quorum.unreachableSince(id).isEmpty();
         }
         var outcome = leader.call(ControlGrpc.getListNodesMethod(),
-                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
+                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE)
+                        .addAllIds(state.nodes().stream().filter(Node::hasManager).map(Node::getId).toList()).build(),
                 LEADER_QUERY_TIMEOUT);
         if (outcome instanceof LeaderClient.Outcome.Succeeded<ListNodesResponse>(ListNodesResponse response)) {
             Map<String, Boolean> byId = response.getNodesList()

@@ -27,12 +27,12 @@ public record ServiceQuery(ListServicesRequest request) {
     private boolean matches(Service service) {
         return matchesAnyPrefix(request.getIdsList(), service.getId())
                 && matchesAnyPrefix(request.getNamesList(), service.getName())
-                && request.getLabelsList().stream().allMatch(filter -> hasLabel(service.getLabelsList(), filter));
+                && hasAllLabels(service.getLabelsList(), request.getLabelsList());
     }
 
-    private static boolean hasLabel(List<Label> labels, String filter) {
-        return labels.stream().anyMatch(label -> filter.equals(label.getKey())
-                || filter.equals(label.getKey() + '=' + label.getValue()));
+    static boolean hasAllLabels(List<Label> labels, List<String> filters) {
+        return filters.stream().allMatch(filter -> labels.stream().anyMatch(
+                label -> filter.equals(label.getKey()) || filter.equals(label.getKey() + '=' + label.getValue())));
     }
 
     /** True if the string starts with one of the prefixes, or if there are no prefixes. */

@@ -1,5 +1,7 @@
 package dev.mure.manager.api.control.service;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.manager.api.common.AppliedState;
@@ -12,6 +14,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.progress.RolloutTimelines;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
@@ -46,6 +49,9 @@ final class ServiceWatch {
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
     /** A slot's estimate gives way to its deadline without any change of the state. */
     private static final long DEADLINE_CHECK_MILLIS = 2_000;
+
+    /** Each watch retains its last message, so the watches of a large service share their views of its tasks. */
+    private static final Interner<TaskView> SHARED_TASKS = Interners.newWeakInterner();
 
     private final ServerCallStreamObserver<ServiceProgress> out;
     /** Maximum number of tasks per message; 0 for no limit. */
@@ -157,7 +163,12 @@ final class ServiceWatch {
 
     private ServiceProgress progress(ClusterState state, Service service, long nowMillis) {
         ServiceViews views = new ServiceViews(state);
-        return goal.isPresent() ? views.progress(service, goal.get(), nowMillis) : views.progress(service, nowMillis);
+        ServiceProgress progress =
+                goal.isPresent() ? views.progress(service, goal.get(), nowMillis) : views.progress(service, nowMillis);
+        return progress.getSerializedSize() <= Limits.SMALL_RESPONSE_BYTES
+                ? progress
+                : progress.toBuilder().clearTasks()
+                        .addAllTasks(progress.getTasksList().stream().map(SHARED_TASKS::intern).toList()).build();
     }
 
     private static Freshness freshness(Quorum quorum) {

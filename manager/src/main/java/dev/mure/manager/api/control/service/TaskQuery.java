@@ -12,6 +12,7 @@ import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailedTask;
+import dev.mure.v1.Label;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -109,6 +110,16 @@ record TaskQuery(ListTasksRequest request) {
                         || state.node(task.getNodeId()).map(Node::getName).filter(request.getNodesList()::contains)
                                 .isPresent())
                 && (request.getNamesCount() == 0
-                        || ServiceQuery.matchesAnyPrefix(request.getNamesList(), TaskName.of(state, task)));
+                        || ServiceQuery.matchesAnyPrefix(request.getNamesList(), TaskName.of(state, task)))
+                && (request.getLabelsCount() == 0
+                        || ServiceQuery.hasAllLabels(labels(state, task), request.getLabelsList()));
+    }
+
+    /** If the service has been removed, the container's labels still identify the task's stack. */
+    private static List<Label> labels(ClusterState state, Task task) {
+        return state.service(task.getServiceId()).filter(service -> !service.getRemoved()).map(Service::getLabelsList)
+                .or(() -> state.revision(task.getServiceId(), task.getRevision())
+                        .map(revision -> revision.getTask().getContainer().getLabelsList()))
+                .orElse(List.of());
     }
 }

@@ -136,6 +136,16 @@ class RestoredClusterTest {
     }
 
     @Test
+    void aRestoreAndAForcedRecoveryKeepTheQuota() throws RejectedException {
+        ClusterState state = Scenario.nodes(1).updateCluster(cluster -> cluster.setStateQuotaBytes(1 << 30)).state();
+        List<Mutation> recovery = PostRecovery.decision("m1", false, NOW).decide(state, 0).mutations();
+
+        assertThat(List.of(RestoredCluster.of(state, FOUNDER, "host", NOW, Duration.ZERO),
+                Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(recovery).build()).state()))
+                .allMatch(after -> after.cluster().orElseThrow().getStateQuotaBytes() == 1 << 30);
+    }
+
+    @Test
     void aForcedRecoveryAlsoClearsTheRecordedCopies() throws RejectedException {
         ClusterState state = new ImageScenario(3).push(1, "n1", "n2", "n3").cluster.state();
 

@@ -7,6 +7,7 @@ import static dev.mure.manager.replication.raft.Reflection.read;
 import static dev.mure.manager.replication.raft.Reflection.write;
 
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.TestCluster;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.util.TimeDuration;
 
 /** Reaches into a member's Ratis by reflection, to start elections and to stall threads at exact points. */
 final class Internals {
@@ -93,6 +95,17 @@ final class Internals {
                 Proxy.newProxyInstance(StateMachine.class.getClassLoader(), new Class<?>[]{StateMachine.class},
                         (_, method, args) -> method.getName().equals("data") ? slow : method.invoke(real, args)));
         return stall;
+    }
+
+    static void awaitApplyThreadIsAskedToStop(RaftMember member) {
+        AtomicReference<?> stopIndex = (AtomicReference<?>) read(updater(member), "stopIndex");
+        TestCluster.awaitTrue("the apply thread is asked to stop", () -> stopIndex.get() != null);
+    }
+
+    /** Makes every joiner count as unresponsive for the rest of the leader's term. */
+    static void failJoins(RaftMember leader) {
+        Object reference = read(read(division(leader), "role"), "leaderState");
+        write(Objects.requireNonNull(((AtomicReference<?>) reference).get()), "stagingTimeout", TimeDuration.ZERO);
     }
 
     private static void changeToCandidate(RaftMember member, boolean skipPreVote) {

@@ -10,13 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.MemberRole;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.raft.Reflection;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.defects.ScriptedVoters.Reply;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.util.LifeCycle;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -158,9 +158,9 @@ class MembershipChangeTest {
         }
     }
 
-    /** It must not campaign, or the leader would close it before it has been admitted again. */
+    /** Mure readmits a manager whose demotion was interrupted, so no leader may close it before that. */
     @Test
-    void aLeaverRestartsAsAJoinerThatVotes() throws Exception {
+    void aRestartedLeaverStaysUntilItIsReadmitted() throws Exception {
         try (ScriptedGroup group = new ScriptedGroup(dir, FOUR)) {
             group.append(1, FIRST, List.of(group.jointMembership(at(1, 1), FOUR, OTHERS)));
             group.commit(1, at(1, 1));
@@ -168,9 +168,43 @@ class MembershipChangeTest {
 
             group.restart();
 
-            assertThat(Reflection.division(group.member()).getInfo().getLifeCycleState())
-                    .isEqualTo(LifeCycle.State.STARTING);
+            group.awaitApplied(1);
             assertThat(group.vote("b", 2, at(1, 1))).isTrue();
+            group.peers().replyWith(Reply.SHUT_DOWN);
+            assertThat(survivesPreVote(group)).as("after the leader's reply").isTrue();
+            group.append(2, at(1, 1), List.of(group.membership(at(2, 2), OTHERS)));
+            group.commit(2, at(2, 2));
+            assertThat(survivesPreVote(group)).as("after its removal").isTrue();
+
+            group.append(2, at(2, 2), List.of(group.jointMembership(at(2, 3), OTHERS, FOUR),
+                    group.membership(at(2, 4), FOUR), group.jointMembership(at(2, 5), FOUR, OTHERS)));
+            group.commit(2, at(2, 5));
+            group.awaitApplied(5);
+            Internals.startPreVote(group.member());
+            assertRemoved(group.member());
+        }
+    }
+
+    /** It may have the longest log, and then gives its vote to nobody. */
+    @Test
+    void aRestartedLeaverCampaignsUntilItsRemovalIsCommitted() throws Exception {
+        List<String> two = List.of(SELF, "a");
+        try (ScriptedGroup group = new ScriptedGroup(dir, two, Duration.ofMillis(50))) {
+            group.append(1, FIRST, List.of(group.jointMembership(at(1, 1), two, List.of("a"))));
+            group.restart();
+            group.peers().awaitFurtherRequests();
+
+            // The last entry lacks the member, and its commit index starts at the snapshot, before the joint entry.
+            group.installSnapshot(at(1, 10), group.jointMembership(at(1, 1), two, List.of("a")));
+            group.awaitApplied(10);
+            group.append(1, at(1, 10), List.of(group.jointMembership(at(1, 11), two, List.of("a")),
+                    group.membership(at(1, 12), List.of("a"))));
+            group.commit(1, at(1, 11));
+            group.awaitApplied(11);
+            group.stop();
+            Files.delete(group.dataDir().resolve("raft-applied"));
+            group.restart();
+            group.peers().awaitFurtherRequests();
         }
     }
 

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -63,8 +64,17 @@ final class ScriptedGroup implements AutoCloseable {
 
     /** Starts the member with a first, committed entry that lists these voters. */
     ScriptedGroup(Path dir, List<String> voters) throws Exception {
+        this(dir, voters, TestCluster::withLongTimeouts);
+    }
+
+    /** Starts a member whose election timer runs out during the test. */
+    ScriptedGroup(Path dir, List<String> voters, Duration electionTimeout) throws Exception {
+        this(dir, voters, settings -> settings.withElectionTimeout(electionTimeout, electionTimeout.multipliedBy(2)));
+    }
+
+    private ScriptedGroup(Path dir, List<String> voters, UnaryOperator<RaftSettings> timeouts) throws Exception {
         this.dir = dir;
-        cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {});
+        cluster = new TestCluster(dir, timeouts, _ -> {});
         member = cluster.startJoiner("n0", UUID.randomUUID());
         AppendEntriesRequestProto first = AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(header(leaderOf(1)))

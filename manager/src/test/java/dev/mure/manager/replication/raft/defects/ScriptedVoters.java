@@ -58,6 +58,12 @@ final class ScriptedVoters implements AutoCloseable {
         TestCluster.awaitTrue("the member requests a vote", () -> requests.get() > 0);
     }
 
+    /** Waits for more requests than a member that was stopped before this call can still have in flight. */
+    void awaitFurtherRequests() {
+        int before = requests.get();
+        TestCluster.awaitTrue("the member keeps requesting votes", () -> requests.get() > before + 5);
+    }
+
     @Override
     public void close() {
         server.shutdownNow();

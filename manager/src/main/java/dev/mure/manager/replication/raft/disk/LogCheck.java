@@ -1,6 +1,7 @@
 package dev.mure.manager.replication.raft.disk;
 
 import dev.mure.manager.replication.raft.disk.LogFiles.Segment;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -13,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the log before Ratis opens it, and repairs what a crash can leave behind: an interrupted purge and a torn
- * last write. Any other inconsistency fails the check, with nothing changed. Ratis itself would treat a corrupt length
- * as the end of the log and truncate everything after it, including acknowledged entries, and does not notice a missing
- * last segment.
+ * Validates the log before Ratis opens it, and repairs what a crash can leave behind: an interrupted purge or
+ * truncation, and a torn last write. Any other inconsistency fails the check, with nothing changed. Ratis itself would
+ * treat a corrupt length as the end of the log and truncate everything after it, including acknowledged entries, and
+ * does not notice a missing last segment.
  */
 public final class LogCheck {
 
@@ -56,17 +57,29 @@ public final class LogCheck {
             requireIntact(segment);
         }
         long lastTerm = -1;
-        long lastIndex = snapshotIndex;
+        long logEnd = -1;
         if (!segments.isEmpty()) {
             SegmentScan.Result lastScan = recoverLastSegment(segments.getLast());
             lastTerm = lastScan.lastTerm();
-            lastIndex = Math.max(lastScan.lastIndex(), snapshotIndex);
+            logEnd = lastScan.lastIndex();
         }
+        long lastIndex = Math.max(logEnd, snapshotIndex);
         if (lastIndex < applied.getIndex()) {
             throw new LogDamagedException(current + " ends at index " + lastIndex
                     + ", but this manager had applied entries up to " + applied.getIndex());
         }
         VoteFile.requireTerm(current, Math.max(lastTerm, applied.getTerm()));
+        if (!segments.isEmpty()) {
+            finishTruncation(segments.getLast(), logEnd);
+        }
+    }
+
+    /** Renames a closed segment that was truncated just before a crash. Ratis itself deletes one without entries. */
+    private static void finishTruncation(Segment segment, long lastIndex) throws IOException {
+        if (lastIndex >= segment.first() && lastIndex < segment.last().orElse(lastIndex)) {
+            log.info("Renaming {}: it ends at index {}", segment.file(), lastIndex);
+            DurableFiles.publish(segment.file(), segment.fileEndingAt(lastIndex));
+        }
     }
 
     /**

@@ -22,7 +22,13 @@ public final class LogFiles {
      * @param first the log index of its first entry
      * @param last the log index of its last entry; empty for the open segment
      */
-    public record Segment(Path file, long first, OptionalLong last) {}
+    public record Segment(Path file, long first, OptionalLong last) {
+
+        /** Returns the path that this segment has if it is closed at the given log index. */
+        Path fileEndingAt(long index) {
+            return file.resolveSibling("log_" + first + "-" + index);
+        }
+    }
 
     private LogFiles() {}
 

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.util.JavaUtils;
 import org.junit.jupiter.api.Test;
@@ -110,6 +111,25 @@ class DurabilityTest {
 
             assertThat(syncedFiles(recording)).containsExactly(group.logDir().resolve("raft-meta.tmp"), group.logDir());
             assertThat(VoteFile.readTerm(VoteFile.path(group.logDir()))).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aMemberRestartsTwiceAfterAnInterruptedTruncation() throws Exception {
+        try (ScriptedGroup group = new ScriptedGroup(dir, THREE)) {
+            group.append(1, FIRST, writes(1, 1, 5));
+            group.append(2, at(1, 5), writes(2, 6, 6));
+            group.append(3, at(1, 3), writes(3, 4, 4));
+            group.stop();
+            // The files of a crash between the truncation and its rename.
+            Files.delete(group.logDir().resolve("log_inprogress_4"));
+            Files.move(group.logDir().resolve("log_0-3"), group.logDir().resolve("log_0-5"));
+
+            group.restart();
+            assertThat(group.append(3, at(1, 3), writes(3, 4, 4))).isEqualTo(AppendResult.SUCCESS);
+            group.restart();
+
+            assertThat(group.log().getLastEntryTermIndex()).isEqualTo(at(3, 4));
         }
     }
 

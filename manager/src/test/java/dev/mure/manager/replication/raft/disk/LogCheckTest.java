@@ -144,11 +144,16 @@ class LogCheckTest {
     }
 
     @Test
-    void acceptsAnInterruptedTruncation() throws Exception {
+    void completesAnInterruptedTruncation() throws Exception {
         write("log_0-9", segment(0, 10));
-        write("log_10-19", segment(10, 4));
-        check(NO_SNAPSHOT, 13);
+        byte[] truncated = write("log_10-19", segment(10, 4));
         assertThatThrownBy(() -> check(NO_SNAPSHOT, 14)).isInstanceOf(LogDamagedException.class);
+        assertThat(current.resolve("log_10-19")).as("after a failed check").exists();
+
+        check(NO_SNAPSHOT, 13);
+
+        assertThat(current.resolve("log_10-19")).doesNotExist();
+        assertThat(current.resolve("log_10-13")).hasBinaryContent(truncated);
     }
 
     @Test

@@ -6,7 +6,6 @@ import dev.mure.v1.ClusterEncryption;
 import dev.mure.v1.Mutation;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,8 +21,15 @@ public final class DataKeyConfirmation extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(DataKeyConfirmation.class);
 
+    /** Reports how far the managers have applied the log. A manager stores a key before it applies the key's entry. */
+    public interface Progress {
+
+        /** True if every voter is known to have applied the log up to the index. May block for seconds. */
+        boolean isAppliedByAll(long logIndex) throws InterruptedException;
+    }
+
     private final LongSupplier logIndex;
-    private final LongPredicate committedByAll;
+    private final Progress progress;
     private int awaitedKeyId;
     private long awaitedLogIndex;
 
@@ -31,12 +37,11 @@ public final class DataKeyConfirmation extends LeaderTask {
      * Creates the task; {@link #start} starts it.
      *
      * @param logIndex supplies the locally applied log index
-     * @param committedByAll tests if every voter is known to have committed the log up to an index
      */
-    public DataKeyConfirmation(TermContext term, LongSupplier logIndex, LongPredicate committedByAll, Duration period) {
+    public DataKeyConfirmation(TermContext term, LongSupplier logIndex, Progress progress, Duration period) {
         super("data-key-confirmation", term, period);
         this.logIndex = logIndex;
-        this.committedByAll = committedByAll;
+        this.progress = progress;
     }
 
     @Override
@@ -57,7 +62,7 @@ public final class DataKeyConfirmation extends LeaderTask {
             awaitedKeyId = newestKeyId;
             awaitedLogIndex = logIndex.getAsLong();
         }
-        if (committedByAll.test(awaitedLogIndex) && tryCommit(confirm(newestKeyId), period()).orElse(false)) {
+        if (progress.isAppliedByAll(awaitedLogIndex) && tryCommit(confirm(newestKeyId), period()).orElse(false)) {
             log.info("Every manager has data key {}", newestKeyId);
         }
     }

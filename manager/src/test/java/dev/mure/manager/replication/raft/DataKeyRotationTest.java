@@ -2,9 +2,13 @@ package dev.mure.manager.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.lifecycle.cluster.AppliedIndexQuery;
+import dev.mure.manager.lifecycle.cluster.StateSampler;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -15,14 +19,23 @@ import dev.mure.v1.Batch;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterEncryption;
+import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.SampleStateRequest;
+import dev.mure.v1.SetManagerRole;
+import dev.mure.v1.StateSample;
 import dev.mure.v1.Transaction;
+import io.grpc.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -143,6 +156,68 @@ class DataKeyRotationTest {
                 properties -> {}, TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID)), Optional.empty());
         assertThatThrownBy(() -> RaftBootstrap.restart(settings, keyless)).isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("is encrypted with data key 2, and this manager has none");
+    }
+
+    /** A follower reports an entry as committed before it applies it. */
+    @Test
+    void aKeyDoesNotCountAsStoredOnAMemberThatFailedToStoreIt() throws Exception {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
+            initCluster(cluster, 1);
+            for (RaftMember member : cluster.members()) {
+                listAsManager(cluster, member);
+            }
+            RaftMember leader = cluster.leader();
+            RaftMember follower = cluster.followers().getFirst();
+            List<String> sampled = new CopyOnWriteArrayList<>();
+            AppliedIndexQuery query = new AppliedIndexQuery(leader, (manager, request) -> {
+                sampled.add(manager.getRaftPeerId());
+                return sample(cluster, manager.getRaftPeerId(), request);
+            });
+            DataKeys keys = cluster.keysOf(cluster.settingsOf(follower));
+            Object store = Reflection.read(keys, "store");
+            CompletableFuture<Boolean> failure = new CompletableFuture<>();
+            Reflection.write(keys, "store", (DataKeys.Store) (_, _) -> {
+                failure.join();
+                throw new IOException("No space left on device");
+            });
+
+            long keyIndex;
+            try {
+                rotate(cluster, 2);
+                keyIndex = leader.feed().logIndex();
+                TestCluster.awaitTrue("the key is committed", () -> leader.voterHealth().isCommittedByAll(keyIndex));
+                assertThat(query.isAppliedByAll(keyIndex)).as("while it writes the key").isFalse();
+            } finally {
+                failure.complete(true);
+            }
+            assertThat(follower.fatalError()).succeedsWithin(TestCluster.TIMEOUT);
+            cluster.stop(follower);
+            assertThat(query.isAppliedByAll(keyIndex)).as("after its exit").isFalse();
+
+            Reflection.write(keys, "store", store);
+            cluster.restart(follower);
+            await().atMost(TestCluster.TIMEOUT).until(() -> query.isAppliedByAll(keyIndex));
+            assertThat(keys.ring().newestId()).isEqualTo(2);
+
+            sampled.clear();
+            assertThat(query.isAppliedByAll(keyIndex)).isTrue();
+            assertThat(sampled).as("samples after all have responded").isEmpty();
+        }
+    }
+
+    private static void listAsManager(TestCluster cluster, RaftMember member) throws Exception {
+        cluster.commitWithRetry(member.peerId(), member.peerId());
+        commit(cluster, Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId(member.peerId())
+                .setRole(ManagerRole.newBuilder().setRaftPeerId(member.peerId()))).build());
+    }
+
+    /** Responds as a member's manager would. */
+    private static StateSample sample(TestCluster cluster, String peerId, SampleStateRequest request) {
+        RaftMember member = cluster.members().stream()
+                .filter(running -> running.peerId().equals(peerId) && !running.fatalError().isDone())
+                .findAny().orElseThrow(Status.UNAVAILABLE::asRuntimeException);
+        return new StateSampler(peerId, "test", member.feed(), _ -> ByteString.EMPTY, Duration.ZERO)
+                .take(request.getClockMillis());
     }
 
     /** Adds a cluster object to the state, as a real manager's state has one. */

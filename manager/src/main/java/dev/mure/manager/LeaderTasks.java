@@ -7,6 +7,7 @@ import dev.mure.manager.api.forwarding.LeaderChangeSignal;
 import dev.mure.manager.api.forwarding.ReadIndex;
 import dev.mure.manager.api.metrics.LeaderMetrics;
 import dev.mure.manager.certificates.CertificateController;
+import dev.mure.manager.lifecycle.cluster.AppliedIndexQuery;
 import dev.mure.manager.lifecycle.cluster.StateComparer;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
@@ -153,7 +154,7 @@ final class LeaderTasks implements LeadershipListener {
         return List.of(
                 new LostManagerDetector(term, () -> member.voterHealth().reachableVoters(UNRESPONSIVE_AFTER),
                         () -> member.voterHealth().timeUntilSilentFor(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL),
-                new DataKeyConfirmation(term, member.feed()::logIndex, member.voterHealth()::isCommittedByAll,
+                new DataKeyConfirmation(term, member.feed()::logIndex, new AppliedIndexQuery(member, stateSamples),
                         DATA_KEY_CHECK_INTERVAL),
                 new RootRetirement(term, () -> member.voterHealth().reachableVoters(UNRESPONSIVE_AFTER),
                         MANAGER_CHECK_INTERVAL),
@@ -191,19 +192,29 @@ final class LeaderTasks implements LeadershipListener {
     private void bootstrapCluster() {
         try {
             newCluster.completeBootstrap(keys, decisions, BOOTSTRAP_TIMEOUT);
-            if (member.recoveryMarker().exists()) {
-                decisions.commit(
-                        PostRecovery.decision(member.peerId(), member.recoveryMarker().hasMoved(), Instant.now()),
-                        BOOTSTRAP_TIMEOUT);
-                member.recoveryMarker().delete();
-                log.warn("Cluster recovered with this manager as its only member");
-            }
+            recordRecovery();
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.debug("Cluster initialization left to the next leader: {}", e.getMessage());
         } catch (IOException e) {
             log.error("Cluster bootstrap incomplete; will retry at next start: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void recordRecovery()
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        if (!member.recoveryMarker().exists()) {
+            return;
+        }
+        try {
+            decisions.commit(PostRecovery.decision(member.peerId(), member.recoveryMarker().hasMoved(), Instant.now()),
+                    BOOTSTRAP_TIMEOUT);
+            member.recoveryMarker().delete();
+            log.warn("Cluster recovered with this manager as its only member");
+        } catch (IOException e) {
+            // A later term would repeat the recovery, and demote the managers that have joined by then.
+            member.failWrite(e);
         }
     }
 }

@@ -101,6 +101,10 @@ public final class DurableFiles {
                 channel.write(bytes);
             }
             channel.force(true);
+        } catch (IOException e) {
+            // Each attempt on a full disk would leave another file.
+            Files.deleteIfExists(temporary);
+            throw e;
         }
         DirectoryOwner.inherit(temporary);
         return temporary;

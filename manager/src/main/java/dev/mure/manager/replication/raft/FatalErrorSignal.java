@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import com.google.common.base.Throwables;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,6 +26,12 @@ final class FatalErrorSignal {
             // The caller may hold Ratis' locks, so dependent callbacks must run on another thread.
             Thread.ofVirtual().name("raft-died").start(() -> future.complete(fatal));
         }
+    }
+
+    /** Reports that a part of Raft's state could not be written. */
+    void raiseWriteFailure(Throwable failure) {
+        // The failing Ratis task may only repeat that an earlier one failed.
+        raise(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(failure));
     }
 
     /** Ignores all further errors, because the member is being closed deliberately. */

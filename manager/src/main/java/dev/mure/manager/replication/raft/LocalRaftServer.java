@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.mure.manager.replication.raft.history.HistoryGate;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -57,6 +58,7 @@ final class LocalRaftServer implements LogDamageDetector.Log, AutoCloseable {
         PeerNameResolver.register();
     }
 
+    private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(5);
 
     private final RaftServer server;
@@ -324,17 +326,6 @@ final class LocalRaftServer implements LogDamageDetector.Log, AutoCloseable {
                 division.getMemberId().getGroupId(), callIds.incrementAndGet(), timeout.toMillis(), anyGap)));
     }
 
-    /**
-     * Waits while Ratis is closing itself. During that time {@link #close} would return immediately, although Ratis is
-     * still writing.
-     */
-    void awaitSelfShutdown(Duration timeout) throws InterruptedException {
-        Deadline deadline = Deadline.after(timeout);
-        while (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED && !deadline.isExpired()) {
-            Thread.sleep(SHUTDOWN_POLL_INTERVAL);
-        }
-    }
-
     /** Closes the server and waits for Ratis' threads. */
     @Override
     public void close() {
@@ -342,6 +333,11 @@ final class LocalRaftServer implements LogDamageDetector.Log, AutoCloseable {
             server.close();
         } catch (IOException e) {
             throw new IllegalStateException("the Ratis server did not close", e);
+        }
+        // Ratis returns at once from a division that is already closing itself, and may still be writing.
+        Deadline deadline = Deadline.after(SELF_SHUTDOWN_TIMEOUT);
+        while (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING && !deadline.isExpired()) {
+            Uninterruptibles.sleepUninterruptibly(SHUTDOWN_POLL_INTERVAL);
         }
     }
 

@@ -56,7 +56,6 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 public final class RaftMember implements AutoCloseable {
 
-    private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     /** Bounds the time for which the leader's entries wait for the replay of the log. */
     private static final Duration REPLAY_TIMEOUT = Duration.ofMinutes(1);
 
@@ -102,7 +101,7 @@ public final class RaftMember implements AutoCloseable {
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
         keys = environment.keys();
-        appliedIndex = AppliedIndexFile.open(settings, identity);
+        appliedIndex = AppliedIndexFile.open(settings, identity, fatalSignal::raiseWriteFailure);
         histories = new PeerHistories(new HistoryMember(appliedIndex.recorded().getIndex()), System::nanoTime);
         Parameters parameters = new Parameters();
         FollowerCommits followerCommits = new FollowerCommits();
@@ -322,6 +321,11 @@ public final class RaftMember implements AutoCloseable {
         fatalSignal.raise(kind, message);
     }
 
+    /** Completes {@link #fatalError}, because a file of this member could not be written. */
+    public void failWrite(IOException failure) {
+        fatalSignal.raiseWriteFailure(failure);
+    }
+
     /** Closes the open term, if any, and stops taking part in the cluster. Waits for Ratis' threads to terminate. */
     @Override
     public void close() {
@@ -330,7 +334,6 @@ public final class RaftMember implements AutoCloseable {
         }
         fatalSignal.suppress();
         histories.close();
-        awaitSelfShutdown();
         earlyElection.close();
         leadership.close();
         watchdog.close();
@@ -340,25 +343,6 @@ public final class RaftMember implements AutoCloseable {
         server.close();
         appliedIndex.close();
         scheduler.shutdownNow();
-    }
-
-    /**
-     * Waits for Ratis to close its own server, which it does after an entry fails to apply. If the server were closed
-     * externally just before that, the apply thread would never terminate: it waits to reach the end of the log, but no
-     * longer applies entries.
-     */
-    private void awaitSelfShutdown() {
-        boolean closesItself = fatalSignal.reason().map(FatalReason::kind)
-                .filter(kind -> kind == FatalReason.Kind.UNSUPPORTED || kind == FatalReason.Kind.APPLY_FAILED
-                        || kind == FatalReason.Kind.UNREADABLE)
-                .isPresent();
-        if (closesItself) {
-            try {
-                server.awaitSelfShutdown(SELF_SHUTDOWN_TIMEOUT);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
     }
 
     private LeaderTerm openTerm(long number) {
@@ -463,7 +447,8 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
+        public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration)
+                throws IOException {
             VotersFile.write(settings, identity, TermIndex.valueOf(term, index), configuration);
             connections.refresh();
         }

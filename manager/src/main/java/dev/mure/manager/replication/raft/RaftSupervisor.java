@@ -129,7 +129,7 @@ final class RaftSupervisor implements AutoCloseable {
         try {
             DiskCheck.run(settings);
         } catch (IOException e) {
-            fatalSignal.raise(FatalReason.Kind.LOG_FAILED, "a snapshot or a vote can't be written: " + e);
+            fatalSignal.raiseWriteFailure(e);
         }
     }
 

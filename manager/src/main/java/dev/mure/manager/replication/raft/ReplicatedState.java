@@ -1,6 +1,5 @@
 package dev.mure.manager.replication.raft;
 
-import com.google.common.base.Throwables;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.DataKeys;
@@ -56,8 +55,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The replicated state machine. One Ratis thread applies the entries in order: it builds the next state as an immutable
  * value and publishes it by swapping one reference. No entry's content may cause an exception to escape, because Ratis
- * then closes the server, on every member and again after every restart. The only exception is an entry that this
- * version must not skip, where closing is intended.
+ * then closes the server, on every member and again after every restart. Closing is intended only for an entry that
+ * this version must not skip, or whose key or membership cannot be stored.
  */
 final class ReplicatedState extends BaseStateMachine implements LogAuditor {
 
@@ -81,8 +80,8 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
         /** Called when the state has been changed by an entry, or loaded from a snapshot, of that term. */
         void onWriteApplied(long term);
 
-        /** Called when a membership configuration has been committed. */
-        void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration);
+        /** Stores a membership configuration that has been committed. */
+        void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) throws IOException;
 
         /** Called when Ratis has closed the server, for any reason. */
         void onClosed();
@@ -148,11 +147,11 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
     @Override
     public void pause() {
         requireInstallable();
+        forceIncomingSnapshot();
         snapshots.invalidatePendingWrites();
         if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
             getLifeCycle().transition(LifeCycle.State.PAUSED);
         }
-        forceIncomingSnapshot();
     }
 
     /**
@@ -180,7 +179,8 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
         try {
             DurableFiles.syncTree(incomingDir());
         } catch (IOException e) {
-            log.warn("The incoming snapshot may not survive a power loss: {}", e.toString());
+            fatalSignal.raiseWriteFailure(e);
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -188,9 +188,14 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
     @Override
     public void reinitialize() throws IOException {
         try {
+            DurableFiles.sync(groupDir());
+        } catch (IOException e) {
+            fatalSignal.raiseWriteFailure(e);
+            throw e;
+        }
+        try {
             SnapshotDirectory.StoredSnapshot installed = snapshots.rescan()
                     .orElseThrow(() -> new IOException("the installed snapshot is missing"));
-            DurableFiles.sync(groupDir());
             restore(installed);
             observer.onApplied(installed.position());
             getLifeCycle().transition(LifeCycle.State.STARTING);
@@ -338,7 +343,13 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
-        observer.onConfigurationChanged(term, index, configuration);
+        try {
+            observer.onConfigurationChanged(term, index, configuration);
+        } catch (IOException e) {
+            // Snapshots hold no membership, so none may cover this entry.
+            fatalSignal.raiseWriteFailure(e);
+            throw new UncheckedIOException(e);
+        }
         observer.onLeadershipChanged();
     }
 
@@ -357,11 +368,10 @@ final class ReplicatedState extends BaseStateMachine implements LogAuditor {
         observer.onLeadershipLost();
     }
 
-    /** After a log failure Ratis accepts no more entries, but still reports itself as healthy. */
+    /** Called after any failed write of Raft's state. Ratis still reports itself as healthy then. */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-        // Report the root cause: the failing Ratis task may only repeat that an earlier one failed.
-        fatalSignal.raise(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
+        fatalSignal.raiseWriteFailure(cause);
         observer.onLeadershipLost();
     }
 

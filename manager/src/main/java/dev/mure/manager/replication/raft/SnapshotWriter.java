@@ -146,8 +146,7 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     /**
-     * Aborts a write in progress, whose file is deleted at the next start. Waits for the thread to exit, so that the
-     * directory is no longer in use.
+     * Aborts a write in progress. Waits for the thread to exit, so that the directory is no longer in use.
      */
     @Override
     public void close() {

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
@@ -25,25 +26,33 @@ public final class AppliedIndexFile implements AutoCloseable {
 
     private final RandomAccessFile file;
     private final String peerId;
+    private final Consumer<IOException> onFailure;
     private TermIndex applied;
     private TermIndex recorded;
     private boolean failed;
 
-    private AppliedIndexFile(RandomAccessFile file, String peerId, TermIndex recorded) {
+    private AppliedIndexFile(RandomAccessFile file, String peerId, TermIndex recorded,
+            Consumer<IOException> onFailure) {
         this.file = file;
         this.peerId = peerId;
         this.recorded = recorded;
+        this.onFailure = onFailure;
         applied = recorded;
     }
 
-    /** Opens a member's file, or creates it. */
-    public static AppliedIndexFile open(RaftSettings settings, RaftIdentity identity) throws IOException {
+    /**
+     * Opens a member's file, or creates it.
+     *
+     * @param onFailure called after the first failed write, which is also the last; must not block
+     */
+    public static AppliedIndexFile open(RaftSettings settings, RaftIdentity identity, Consumer<IOException> onFailure)
+            throws IOException {
         Path path = path(settings);
         TermIndex stored = read(path, identity.peerId());
         RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
         // Allocate the space now, so that later writes succeed on a full disk.
         file.write(encode(stored, identity.peerId()));
-        return new AppliedIndexFile(file, identity.peerId(), stored);
+        return new AppliedIndexFile(file, identity.peerId(), stored, onFailure);
     }
 
     /** Returns the file's path. */
@@ -78,7 +87,7 @@ public final class AppliedIndexFile implements AutoCloseable {
             recorded = applied;
         } catch (IOException e) {
             failed = true;
-            log.warn("Failed to record the applied index: {}", e.toString());
+            onFailure.accept(e);
         }
     }
 

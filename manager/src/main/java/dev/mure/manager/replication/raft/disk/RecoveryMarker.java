@@ -24,7 +24,7 @@ public record RecoveryMarker(RaftSettings settings) {
         return exists() && Files.readString(file()).equals(MOVED);
     }
 
-    /** Deletes the marker. If that fails, the recovery is reported again after the next start. */
+    /** Deletes the marker. While it exists, each term of this member demotes all other managers. */
     public void delete() throws IOException {
         Files.deleteIfExists(file());
         DurableFiles.sync(settings.dataDir());

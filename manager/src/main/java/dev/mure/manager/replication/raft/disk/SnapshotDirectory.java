@@ -120,8 +120,12 @@ public final class SnapshotDirectory implements StateMachineStorage {
         StoredSnapshot target = new StoredSnapshot(position,
                 dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
         Path temporary = target.file().resolveSibling(target.file().getFileName() + ".tmp");
-        MD5Hash md5 = SnapshotFile.write(temporary, state, position, keys);
-        return publish(startGeneration, temporary, target, md5);
+        try {
+            return publish(startGeneration, temporary, target, SnapshotFile.write(temporary, state, position, keys));
+        } finally {
+            // An incomplete file would take the space that the log needs.
+            Files.deleteIfExists(temporary);
+        }
     }
 
     /** Reads the state from a snapshot. */
@@ -132,7 +136,6 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private synchronized boolean publish(int startGeneration, Path temporary, StoredSnapshot target, MD5Hash md5)
             throws IOException {
         if (generation != startGeneration) {
-            Files.deleteIfExists(temporary);
             return false;
         }
         DurableFiles.publish(temporary, target.file());

@@ -51,16 +51,21 @@ public final class VotersFile {
 
     /** Records the membership. If that fails, the previous copy remains. */
     public static void write(RaftSettings settings, RaftIdentity identity, TermIndex position,
-            RaftConfigurationProto voters) {
+            RaftConfigurationProto voters) throws IOException {
         byte[] entry = LogEntryProto.newBuilder().setTerm(position.getTerm()).setIndex(position.getIndex())
                 .setConfigurationEntry(voters).build().toByteArray();
         ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + entry.length)
                 .putInt(checksum(entry, identity.peerId())).put(entry);
-        try {
-            DurableFiles.replace(path(settings), content.array());
-        } catch (IOException e) {
-            log.warn("{} can't be written: {}", path(settings), e.toString());
-        }
+        DurableFiles.replace(path(settings), content.array());
+    }
+
+    /** Replaces the membership of a stopped member, even with one of a lower index. */
+    public static void overwrite(RaftSettings settings, RaftIdentity identity, LogEntryProto membership)
+            throws IOException {
+        // The copy may be ahead of the log, and would then be restored.
+        Files.deleteIfExists(path(settings));
+        DurableFiles.sync(settings.dataDir());
+        DurableFiles.replace(ratisPath(settings, identity), membership.toByteArray());
     }
 
     /**

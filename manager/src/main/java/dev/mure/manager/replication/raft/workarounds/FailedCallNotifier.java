@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /**
- * Reports when a peer's call fails in a way that may come from this member's disk. Ratis reports only a failed write of
- * the log; one of a snapshot or a vote it merely returns to the peer, with the same exception as some protocol errors.
+ * Reports when a peer's call fails in a way that may come from this member's disk. Ratis merely returns a failed write
+ * of a snapshot's chunk to the peer, with the same exception as some protocol errors.
  *
  * @param onFailed called on Ratis' threads; must not block
  * @param delegate further customization of the services

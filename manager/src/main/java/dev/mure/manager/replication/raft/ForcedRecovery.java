@@ -5,13 +5,12 @@ import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RecoveryMarker;
+import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
-import dev.mure.node.DurableFiles;
 import dev.mure.v1.ManagerHistory;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -92,9 +91,7 @@ public final class ForcedRecovery {
         Deadline deadline = Deadline.after(LEADER_DISCOVERY_TIMEOUT);
         while (!deadline.isExpired()) {
             Optional<String> leader = member.leaderPeerId();
-            if (member.fatalError().isDone()) {
-                throw new RaftStartException(member.fatalError().join().message());
-            }
+            requireRunning(member);
             // A diverged member hears from the leader only until the two have compared their histories.
             if (leader.isPresent()) {
                 member.histories().awaitComparable(leader.get(), LEADER_DISCOVERY_TIMEOUT, LEADER_DISCOVERY_TIMEOUT);
@@ -130,13 +127,10 @@ public final class ForcedRecovery {
         boolean moved = !newSettings.advertisedAddress().equals(settings.advertisedAddress());
         Survivor survivor = inspect(settings, environment, moved);
         try {
-            new RecoveryMarker(settings).write(moved);
-            Path configuration = survivor.identity().groupDir(settings).resolve("current").resolve("raft-meta.conf");
             // The newest configuration wins, so this one must come after every entry in the log.
             TermIndex afterLastEntry = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
-            DurableFiles.replace(configuration,
-                    singleMemberConfiguration(afterLastEntry, survivor.identity().peerId(),
-                            newSettings.advertisedAddress()).toByteArray());
+            writeRecovery(settings, survivor.identity(), moved, singleMemberConfiguration(afterLastEntry,
+                    survivor.identity().peerId(), newSettings.advertisedAddress()));
         } catch (IOException e) {
             throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
         }
@@ -146,14 +140,37 @@ public final class ForcedRecovery {
         return survivor;
     }
 
+    private static void writeRecovery(RaftSettings settings, RaftIdentity identity, boolean moved,
+            LogEntryProto membership) throws IOException {
+        RecoveryMarker marker = new RecoveryMarker(settings);
+        boolean wasMarked = marker.exists();
+        try {
+            marker.write(moved);
+            VotersFile.overwrite(settings, identity, membership);
+        } catch (IOException e) {
+            // With the marker, the member would demote the others if it ever led its old cluster.
+            if (!wasMarked && !VotersFile.configuration(settings, identity).equals(Optional.of(membership))) {
+                marker.delete();
+            }
+            throw e;
+        }
+    }
+
     private static void awaitLeadership(RaftMember member) throws RaftStartException, InterruptedException {
         Deadline deadline = Deadline.after(LEADERSHIP_TIMEOUT);
         while (member.openTerm().isEmpty()) {
+            requireRunning(member);
             if (deadline.isExpired()) {
                 throw new RaftStartException("the member is not the leader after " + LEADERSHIP_TIMEOUT.toSeconds()
                         + " s though it is the only voter: check its log");
             }
             Thread.sleep(POLL_INTERVAL);
+        }
+    }
+
+    private static void requireRunning(RaftMember member) throws RaftStartException {
+        if (member.fatalError().isDone()) {
+            throw new RaftStartException(member.fatalError().join().message());
         }
     }
 

@@ -2,15 +2,21 @@ package dev.mure.manager.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.lab.FreePorts;
+import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RecoveryMarker;
+import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.voters.Voter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,6 +65,48 @@ class ForcedRecoveryTest {
             RaftMember joined = cluster.startJoiner("n9");
             cluster.admit(joined);
             cluster.awaitConvergence();
+        }
+    }
+
+    /** A crash leaves these files if the membership of a received snapshot is stored, but the snapshot is not. */
+    @Test
+    void recoversAMemberWhoseStoredMembershipIsAheadOfItsLog() throws Exception {
+        try (TestCluster cluster = TestCluster.of(dir, 2)) {
+            RaftMember survivor = cluster.followers().getFirst();
+            RaftSettings settings = cluster.settingsOf(survivor);
+            cluster.commitWithRetry("a", "alpha");
+            cluster.awaitConvergence();
+            List.copyOf(cluster.members()).forEach(cluster::stop);
+            LogEntryProto stored = VotersFile.configuration(settings, survivor.identity()).orElseThrow();
+            VotersFile.write(settings, survivor.identity(), TermIndex.valueOf(stored.getTerm(), 1_000),
+                    stored.getConfigurationEntry());
+            // Otherwise the replay of the log would store the log's memberships again.
+            Files.delete(AppliedIndexFile.path(settings));
+
+            ForcedRecovery.forceNewCluster(settings, settings, cluster.environment());
+
+            RaftMember recovered = cluster.restart(survivor);
+            assertThat(recovered.voters()).extracting(Voter::peerId).containsExactly(recovered.peerId());
+            cluster.commitWithRetry("b", "beta");
+            assertThat(recovered.feed().current().node("a")).isPresent();
+        }
+    }
+
+    @Test
+    void aRecoveryThatCannotBeWrittenLeavesNoMarker() throws Exception {
+        assumeTrue(FillableDisk.IS_SUPPORTED, "needs root");
+        try (FillableDisk disk = FillableDisk.mount(dir.resolve("m0").resolve("raft"));
+                TestCluster cluster = TestCluster.of(dir, 2)) {
+            RaftSettings settings = cluster.settingsOf(cluster.members().getFirst());
+            List.copyOf(cluster.members()).forEach(cluster::stop);
+            Files.delete(AppliedIndexFile.path(settings));
+            // The marker is on another file system than the membership.
+            disk.fill(FillableDisk.Lack.BLOCKS, 0);
+
+            assertThatThrownBy(() -> ForcedRecovery.forceNewCluster(settings, settings, cluster.environment()))
+                    .hasMessageContainingAll("can't write to", "No space left on device");
+
+            assertThat(new RecoveryMarker(settings).exists()).isFalse();
         }
     }
 

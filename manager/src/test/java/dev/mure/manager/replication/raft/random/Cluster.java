@@ -1,6 +1,7 @@
 package dev.mure.manager.replication.raft.random;
 
 import dev.mure.manager.replication.raft.FatalReason;
+import dev.mure.manager.replication.raft.FillableDisk.Lack;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.Reflection;
 import dev.mure.manager.replication.raft.TestCluster;
@@ -33,20 +34,25 @@ final class Cluster implements AutoCloseable {
     private final RoundTrace trace;
     private final FaultyNetwork network;
     private final TestCluster fixture;
+    private final MemberDisks disks;
     private final Map<String, Member> running = new ConcurrentSkipListMap<>();
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
     private final Set<String> logMethods = new ConcurrentSkipListSet<>();
+    /** The members whose disk has been full since their start, and that may exit for that. */
+    private final Set<Member> filled = ConcurrentHashMap.newKeySet();
     private int createdCount;
 
-    Cluster(Path directory, String idPrefix, Dice dice, Faults faults, RaftInvariants invariants, Violations violations,
+    Cluster(Path directory, MemberDisks disks, String idPrefix, Dice dice, Faults faults, RaftInvariants invariants,
+            Violations violations,
             RoundTrace trace) {
+        this.disks = disks;
         this.idPrefix = idPrefix;
         this.faults = faults;
         this.invariants = invariants;
         this.violations = violations;
         this.trace = trace;
         network = new FaultyNetwork(faults, invariants, trace);
-        fixture = new TestCluster(directory, settings -> Scale.settings(settings, dice), Scale::tune);
+        fixture = new TestCluster(directory, settings -> disks.mount(Scale.settings(settings, dice)), Scale::tune);
         fixture.network().intercept(network);
     }
 
@@ -64,6 +70,11 @@ final class Cluster implements AutoCloseable {
     /** Returns the methods of the log that Ratis has called so far without holding the monitor. */
     List<String> logMethods() {
         return List.copyOf(logMethods);
+    }
+
+    /** Returns the number of times that a member's disk was filled. */
+    int fullDisks() {
+        return filled.size();
     }
 
     void startFirst() throws Exception {
@@ -93,10 +104,23 @@ final class Cluster implements AutoCloseable {
         fixture.stop(member.raft());
     }
 
+    /** Leaves only the given number of blocks or inodes on a member's disk. */
+    void fillDisk(Member member, Lack lack, int spare) throws IOException {
+        if (filled.add(member)) {
+            trace.add("FULL DISK of " + member.id() + ": " + spare + " " + lack + " left");
+        }
+        disks.of(member.settings()).fill(lack, spare);
+    }
+
+    void freeDisk(Member member) throws IOException {
+        trace.add("FREED the disk of " + member.id());
+        disks.of(member.settings()).free();
+    }
+
     /** Empties a stopped member's record of its applied index, which is never synced. */
     void loseAppliedIndex(Member member) throws IOException {
         trace.add("LOST the applied index of " + member.id());
-        Files.write(AppliedIndexFile.path(fixture.settingsOf(member.raft())), new byte[0]);
+        Files.write(AppliedIndexFile.path(member.settings()), new byte[0]);
     }
 
     void restart(Member stopped) throws Exception {
@@ -130,6 +154,9 @@ final class Cluster implements AutoCloseable {
         learnCommits();
         for (Member member : running.values()) {
             invariants.configurations().check(member);
+            if (filled.contains(member)) {
+                invariants.configurations().checkStored(member);
+            }
             // Ratis asks under the monitor, so a state between two of its steps does not count.
             if (member.isLogDamaged()) {
                 member.withMonitor(() -> checkDamage(member));
@@ -159,7 +186,7 @@ final class Cluster implements AutoCloseable {
         String id = raft.peerId();
         Promises promises = invariants.promisesOf(id);
         RatisInternals internals = new RatisInternals(raft);
-        Member member = new Member(raft, internals, new LogDisk(id, faults, promises, trace));
+        Member member = new Member(raft, fixture.settingsOf(raft), internals, new LogDisk(id, faults, promises, trace));
         internals.decorateSegmentChannel(member.disk()::attach);
         recordStoredEntries(internals.log(), promises);
         Reflection.beforeLogCalls(raft, method -> {
@@ -193,7 +220,7 @@ final class Cluster implements AutoCloseable {
         trace.add("EXIT " + member.id() + " " + reason);
         learnCommits();
         running.remove(member.id(), member);
-        if (reason.kind() == FatalReason.Kind.LOG_FAILED && !member.disk().hasPower()) {
+        if (reason.kind() == FatalReason.Kind.LOG_FAILED && (!member.disk().hasPower() || filled.contains(member))) {
             return;
         }
         // A member that has not received the configuration without it only knows that it was told to close.

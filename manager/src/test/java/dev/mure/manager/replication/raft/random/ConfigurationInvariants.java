@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft.random;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -63,6 +64,23 @@ final class ConfigurationInvariants {
             member.withMonitor(() -> findProblem(member)
                     .ifPresent(problem -> violations.report(Rule.CONFIGURATION_IS_CURRENT, problem)));
         }
+    }
+
+    /** A snapshot may purge any applied entry, so the member's files must have the last configuration among them. */
+    void checkStored(Member member) {
+        // In this order, because both advance.
+        long appliedIndex = member.appliedIndex();
+        long storedIndex = member.storedMembershipIndex();
+        long dueIndex = lastCommittedUpTo(appliedIndex);
+        // The files of a member that has been restarted meanwhile are no longer its own.
+        if (storedIndex < dueIndex && member.internals().division().getInfo().isAlive()) {
+            violations.report(Rule.CONFIGURATION_IS_STORED, member.id() + " has applied the configuration of index "
+                    + dueIndex + ", but has stored only that of index " + storedIndex);
+        }
+    }
+
+    private synchronized long lastCommittedUpTo(long index) {
+        return Objects.requireNonNullElse(committedByIndex.floorKey(index), -1L);
     }
 
     private Optional<String> findProblem(Member member) {

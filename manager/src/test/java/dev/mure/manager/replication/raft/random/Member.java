@@ -1,7 +1,14 @@
 package dev.mure.manager.replication.raft.random;
 
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.manager.replication.raft.disk.VotersFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.impl.LogAuditor;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -9,7 +16,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 
 /** A running member, from one start to the next stop. Reads its log directly, so that no fault delays the checks. */
-record Member(RaftMember raft, RatisInternals internals, LogDisk disk) {
+record Member(RaftMember raft, RaftSettings settings, RatisInternals internals, LogDisk disk) {
 
     String id() {
         return raft.peerId();
@@ -21,6 +28,21 @@ record Member(RaftMember raft, RatisInternals internals, LogDisk disk) {
 
     RaftConfiguration configuration() {
         return internals.division().getRaftConf();
+    }
+
+    /** Returns the index of the membership that a restart would read from its two files; -1 if there is none. */
+    long storedMembershipIndex() {
+        try {
+            long index = VotersFile.configuration(settings, raft.identity()).map(LogEntryProto::getIndex).orElse(-1L);
+            if (!Files.exists(VotersFile.path(settings))) {
+                return index;
+            }
+            byte[] copy = Files.readAllBytes(VotersFile.path(settings));
+            byte[] withoutChecksum = Arrays.copyOfRange(copy, Integer.BYTES, copy.length);
+            return Math.max(index, LogEntryProto.parseFrom(withoutChecksum).getIndex());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns the last committed entry; empty if it is not in the log, or the member has closed. */

@@ -2,6 +2,8 @@ package dev.mure.manager.replication.raft.random;
 
 import static dev.mure.manager.replication.raft.random.Scale.timeouts;
 
+import dev.mure.manager.replication.raft.FillableDisk;
+import dev.mure.manager.replication.raft.FillableDisk.Lack;
 import dev.mure.manager.replication.raft.MembershipException;
 import dev.mure.manager.replication.raft.NotLeaderException;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -9,9 +11,10 @@ import dev.mure.manager.replication.raft.voters.Voter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
-/** Restarts, admits and removes members while {@link Nemesis} disturbs them. Runs on its own thread. */
+/** Restarts, admits and removes members, and fills their disks, while {@link Nemesis} disturbs them. Runs on its own thread. */
 final class Operator {
 
     enum Mode {
@@ -28,6 +31,10 @@ final class Operator {
     private interface Change {
         void attemptOn(Member leader)
                 throws NotLeaderException, MembershipException, TimeoutException, InterruptedException;
+    }
+
+    private interface Action {
+        void run() throws Exception;
     }
 
     private static final int MIN_VOTERS = 3;
@@ -74,6 +81,8 @@ final class Operator {
             if (needsDeadMember) {
                 cluster.stop(dice.pick(members));
                 needsDeadMember = false;
+            } else if (FillableDisk.IS_SUPPORTED && dice.chance(0.3)) {
+                withFullDisk(dice.pick(members), () -> {});
             } else if (dice.chance(0.5)) {
                 restart(dice.pick(members));
             } else if (voters == MIN_VOTERS || (voters < MAX_VOTERS && dice.chance(0.3))) {
@@ -90,11 +99,40 @@ final class Operator {
         } else {
             cutPower(member);
         }
+        startAgain(member);
+    }
+
+    private void startAgain(Member member) throws Exception {
         waitUpTo(timeouts(4));
         try {
             cluster.restart(member);
         } catch (RaftStartException e) {
             violations.report(Rule.NO_FATAL_ERROR, member.id() + " can't restart: " + e.getMessage());
+        }
+    }
+
+    /** Fills a disk during an action and the next elections. Then frees it, and restarts the member, exited or not. */
+    private void withFullDisk(Member member, Action action) throws Exception {
+        Lack lack = dice.pick(List.of(Lack.values()));
+        cluster.fillDisk(member, lack, dice.between(0, 3));
+        boolean anotherProgramWrites = dice.chance(0.3);
+        try {
+            action.run();
+        } finally {
+            // Each term begins with a new segment and a membership.
+            CompletableFuture<Boolean> end =
+                    faults.next(Faults.nth(dice.between(1, 3), Event.LeaderReady.class::isInstance), timeouts(40));
+            while (!end.isDone() && !member.raft().fatalError().isDone()) {
+                waitUpTo(timeouts(2));
+                if (anotherProgramWrites) {
+                    cluster.fillDisk(member, lack, 0);
+                }
+            }
+            cluster.freeDisk(member);
+            // A member that has ignored an error now builds on it.
+            waitUpTo(timeouts(6));
+            cluster.stop(member);
+            startAgain(member);
         }
     }
 
@@ -138,7 +176,7 @@ final class Operator {
             Optional<Member> leader = cluster.leader();
             if (leader.isPresent()) {
                 try {
-                    change.attemptOn(leader.get());
+                    attempt(change, leader.get());
                     trace.add("DONE " + name);
                     return;
                 } catch (NotLeaderException | MembershipException | TimeoutException e) {
@@ -150,6 +188,15 @@ final class Operator {
                 }
             }
             faults.next(Event.LeaderReady.class::isInstance, timeouts(1)).join();
+        }
+    }
+
+    private void attempt(Change change, Member leader) throws Exception {
+        List<Member> members = cluster.running();
+        if (FillableDisk.IS_SUPPORTED && mode == Mode.ACTIVE && !members.isEmpty() && dice.chance(0.3)) {
+            withFullDisk(dice.pick(members), () -> change.attemptOn(leader));
+        } else {
+            change.attemptOn(leader);
         }
     }
 

@@ -1,8 +1,10 @@
 package dev.mure.manager.replication.raft.random;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
+import dev.mure.manager.replication.raft.FillableDisk;
 import dev.mure.manager.replication.raft.random.Violations.Violation;
 import dev.mure.node.Deadline;
 import dev.mure.node.Directories;
@@ -69,6 +71,7 @@ class RandomFaultsTest {
             }
         }
         assertThat(reports).as("violations in %s elections", elections).isEmpty();
+        assumeTrue(FillableDisk.IS_SUPPORTED, "no rule was broken, but no disk was filled: that needs root");
     }
 
     private boolean isEnough() {
@@ -91,7 +94,8 @@ class RandomFaultsTest {
     }
 
     private void record(Round.Result result, RoundTrace trace) throws IOException {
-        System.out.printf("Seed %d: %d elections, %d in all%n", result.seed(), result.elections(), elections.get());
+        System.out.printf("Seed %d: %d full disks, %d elections, %d in all%n", result.seed(), result.fullDisks(),
+                result.elections(), elections.get());
         if (result.converged() && result.violations().isEmpty()) {
             return;
         }

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 final class Round {
 
     /** @param converged false after a violation that ends the round, or if the cluster was too slow to judge */
-    record Result(long seed, int elections, boolean converged, List<Violation> violations) {}
+    record Result(long seed, int elections, int fullDisks, boolean converged, List<Violation> violations) {}
 
     private interface Task {
         void run() throws Exception;
@@ -29,6 +29,7 @@ final class Round {
     private final long seed;
     private final RoundTrace trace = new RoundTrace();
     private final Faults faults = new Faults(trace);
+    private final MemberDisks disks = new MemberDisks();
     private final Violations violations;
     private final RaftInvariants invariants;
     private final Cluster cluster;
@@ -44,7 +45,7 @@ final class Round {
         Dice dice = new Dice(seed);
         violations = new Violations(trace, elections::get);
         invariants = new RaftInvariants(violations, elections::incrementAndGet);
-        cluster = new Cluster(directory, idPrefix(), dice.split(), faults, invariants, violations, trace);
+        cluster = new Cluster(directory, disks, idPrefix(), dice.split(), faults, invariants, violations, trace);
         nemesis = new Nemesis(cluster, faults, dice.split(), trace, task -> start("nemesis", task::run));
         operator = new Operator(cluster, faults, dice.split(), violations, trace);
         progress = new ProgressWatch(cluster, violations, trace);
@@ -76,9 +77,11 @@ final class Round {
         } catch (RuntimeException e) {
             violations.report(Rule.NO_EXCEPTION, Throwables.getStackTraceAsString(e));
         } finally {
-            shutDown(List.of(writer, checker, operating));
+            try (disks) {
+                shutDown(List.of(writer, checker, operating));
+            }
         }
-        return new Result(seed, invariants.state().elections(), converged, violations.all());
+        return new Result(seed, invariants.state().elections(), cluster.fullDisks(), converged, violations.all());
     }
 
     private boolean disturb(BooleanSupplier isEnough) throws InterruptedException {

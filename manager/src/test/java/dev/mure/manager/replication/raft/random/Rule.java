@@ -14,13 +14,15 @@ enum Rule {
     RESTART_KEEPS_PROMISES(false),
     /** A member's configuration is the one at its applied index, or a later one. */
     CONFIGURATION_IS_CURRENT(false),
+    /** A member whose disk is full applies no configuration that it has not stored. */
+    CONFIGURATION_IS_STORED(false),
     /** All members have the same state at the same index. */
     SAME_STATE(true),
     /** A leader starts with every write that was confirmed in an earlier term. */
     NO_LOST_WRITE(true),
     /** No member finds its log damaged, even briefly: no fault here loses a synced entry. */
     NO_DAMAGED_LOG(false),
-    /** Every member can restart, and only a removed member exits. */
+    /** Every member can restart, and only a member that is removed, or whose disk has failed, exits. */
     NO_FATAL_ERROR(true),
     /** A healed cluster commits writes, completes its membership change, and converges. */
     PROGRESS(true),

@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
@@ -116,6 +117,20 @@ public final class ControlMethods {
 
     /** Binds a paginated read, whose response has the list as its first field and a {@code next_page_token}. */
     public <Q extends Message, R extends Message, V extends Message> void list(MethodDescriptor<Q, R> method,
+            ListHandler<Q, V> handler) {
+        BuildQueue queue = new BuildQueue();
+        blockingList(method, (request, state) -> {
+            queue.enter();
+            try {
+                return handler.of(request, state);
+            } finally {
+                queue.leave();
+            }
+        });
+    }
+
+    /** Like {@link #list}, for a handler that waits for another manager. Its requests do not take turns. */
+    public <Q extends Message, R extends Message, V extends Message> void blockingList(MethodDescriptor<Q, R> method,
             ListHandler<Q, V> handler) {
         R responsePrototype = prototype(method);
         Descriptor type = responsePrototype.getDescriptorForType();

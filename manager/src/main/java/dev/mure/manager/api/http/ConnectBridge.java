@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.manager.state.limits.Limits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -189,7 +190,13 @@ public final class ConnectBridge extends Handler.Abstract {
             CallOptions options = callOptions(request);
             Message message = parse(codec.get(),
                     RequestBody.unwrapSingleMessage(RequestBody.read(request, timeouts.body())), method);
-            DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client disconnected")));
+            DisconnectDetector.watch(request, () -> {
+                if (reservation.charged() > Limits.SMALL_RESPONSE_BYTES) {
+                    // The client may have closed only its own direction, which would leave the message in memory.
+                    body.disconnect();
+                }
+                context.cancel(new IOException("the client disconnected"));
+            });
             Iterator<Message> messages =
                     context.call(() -> ClientCalls.blockingServerStreamingCall(channel, method, options, message));
             while (messages.hasNext()) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.http;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.ResponseBudget.Reservation;
@@ -28,6 +29,7 @@ public final class MetricsHandler extends Handler.Abstract {
     private final ConnectBridge.Authenticator authenticator;
     private final ResponseBudget budget;
     private final Source metrics;
+    private final BuildQueue queue = new BuildQueue();
 
     public MetricsHandler(String path, ConnectBridge.Authenticator authenticator, ResponseBudget budget,
             Source metrics) {
@@ -61,7 +63,13 @@ public final class MetricsHandler extends Handler.Abstract {
 
     private Result scrape(Request request, Reservation reservation) {
         try {
-            Metrics.Scrape page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
+            Metrics.Scrape page;
+            queue.enter();
+            try {
+                page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
+            } finally {
+                queue.leave();
+            }
             reservation.settle(page.text().length());
             return new Result.Page(page.contentType(), ByteString.copyFromUtf8(page.text()));
         } catch (StatusRuntimeException e) {

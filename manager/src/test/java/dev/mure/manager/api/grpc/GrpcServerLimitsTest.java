@@ -32,10 +32,13 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
+import io.grpc.Attributes;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -48,9 +51,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -64,6 +69,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -181,6 +187,35 @@ class GrpcServerLimitsTest {
     private static Status.Code enrol(Channel channel) {
         return statusCodeOf(() -> EnrolmentGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS)
                 .issueCertificate(IssueCertificateRequest.getDefaultInstance()));
+    }
+
+    /** Calls the filter directly, because thousands of handshakes would be slow. */
+    @Test
+    void limitsTheConnectionsOfAllOperators() {
+        ServerTransportFilter filter = new AccessControl(state, wallTime::get, nanos::get).transportFilter();
+        List<Attributes> open = new ArrayList<>();
+        for (int i = 0; open.size() < Limits.OPERATOR_CONNECTIONS; i++) {
+            Attributes connection = connectionOf("operator" + i);
+            for (int j = 0; j < 50; j++) {
+                open.add(filter.transportReady(connection));
+            }
+        }
+        assertThat(open.getLast().toString()).doesNotContain("too many");
+
+        Attributes excess = filter.transportReady(connectionOf("alice"));
+        assertThat(excess.toString()).contains("too many connections from all operators: at most 2000");
+
+        filter.transportTerminated(excess);
+        filter.transportTerminated(open.getFirst());
+        assertThat(filter.transportReady(connectionOf("alice")).toString()).doesNotContain("too many");
+    }
+
+    private Attributes connectionOf(String operator) {
+        X509Certificate[] chain = {trust.operator(operator, OperatorRole.ADMIN).certificate()};
+        SSLSession session = (SSLSession) Proxy.newProxyInstance(getClass().getClassLoader(),
+                new Class<?>[]{SSLSession.class},
+                (_, method, _) -> method.getName().equals("getPeerCertificates") ? chain : operator);
+        return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
     }
 
     @Test

@@ -60,7 +60,7 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.list(ControlGrpc.getListNodesMethod(), (request, state) -> views.list(state, request));
+        methods.blockingList(ControlGrpc.getListNodesMethod(), (request, state) -> views.list(state, request));
         methods.unary(ControlGrpc.getUpdateNodeMethod(), this::update);
         methods.unary(ControlGrpc.getPlanNodeUpdateMethod(), request -> plans.plan(request.getUpdate()));
         methods.unary(ControlGrpc.getRemoveNodeMethod(), request -> {

@@ -1,0 +1,24 @@
+package dev.mure.manager.api.common;
+
+import java.util.concurrent.Semaphore;
+
+/**
+ * Makes the requests for one kind of expensive response take turns. Virtual threads are not preempted, so thousands of
+ * such requests would otherwise delay every other request, and the agents' heartbeats, until all of them are built.
+ */
+public final class BuildQueue {
+
+    private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors(), true);
+
+    /** Waits for a turn, which the caller ends with {@link #leave}. */
+    @SuppressWarnings("ThreadPriorityCheck") // For a virtual thread, yielding is more than a hint.
+    public void enter() throws InterruptedException {
+        turns.acquire();
+        // The requests that are ready to run then queue here, instead of in the scheduler.
+        Thread.yield();
+    }
+
+    public void leave() {
+        turns.release();
+    }
+}

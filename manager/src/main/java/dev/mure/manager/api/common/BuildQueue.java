@@ -8,7 +8,16 @@ import java.util.concurrent.Semaphore;
  */
 public final class BuildQueue {
 
-    private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors(), true);
+    private final Semaphore turns;
+
+    /** Creates a queue for responses that need only a processor. */
+    public BuildQueue() {
+        this(Runtime.getRuntime().availableProcessors());
+    }
+
+    public BuildQueue(int concurrency) {
+        turns = new Semaphore(concurrency, true);
+    }
 
     /** Waits for a turn, which the caller ends with {@link #leave}. */
     @SuppressWarnings("ThreadPriorityCheck") // For a virtual thread, yielding is more than a hint.

@@ -1,14 +1,17 @@
 package dev.mure.manager.api.forwarding;
 
 import dev.mure.features.MethodRules;
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.CapturedResponse;
 import dev.mure.manager.api.common.MethodSchema;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.node.Deadline;
+import dev.mure.v1.ControlGrpc;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -49,6 +52,11 @@ public final class LeaderForwarding implements ServerInterceptor {
     private final LeaderChangeSignal leaderChanges;
     private final Quorum quorum;
     private final Duration timeout;
+    /**
+     * Plans are expensive, and a burst of them would fill the connection to the leader, which every read needs. They
+     * may wait for a registry, so more of them run than there are processors.
+     */
+    private final BuildQueue plans = new BuildQueue(16);
 
     /**
      * Creates the interceptor of one manager.
@@ -89,11 +97,29 @@ public final class LeaderForwarding implements ServerInterceptor {
 
         void respond(Q requestMessage) {
             try {
-                buildResponse(requestMessage).replay(call);
+                MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+                if (method.isSafe() && ControlGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+                    respondInTurn(requestMessage);
+                } else {
+                    buildResponse(requestMessage).replay(call);
+                }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 StatusRuntimeException unknown = Statuses.of(new OutcomeUnknownException("this manager is stopping"));
                 call.close(unknown.getStatus(), Statuses.trailers(unknown));
+            }
+        }
+
+        private void respondInTurn(Q requestMessage) throws InterruptedException {
+            plans.enter();
+            try {
+                if (Context.current().isCancelled()) {
+                    call.close(Status.CANCELLED, new Metadata());
+                } else {
+                    buildResponse(requestMessage).replay(call);
+                }
+            } finally {
+                plans.leave();
             }
         }
 

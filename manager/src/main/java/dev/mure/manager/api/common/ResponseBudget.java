@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,7 @@ public final class ResponseBudget {
     private final Duration waitTimeout;
     private final Set<Reservation> holders = new HashSet<>();
     private final SequencedSet<Waiter> queue = new LinkedHashSet<>();
+    private final AtomicLong opened = new AtomicLong();
     private long total;
     private boolean checkingStalls;
     /** True from a disconnect until the queue is empty. The older waiters are then likely to stall too. */
@@ -95,7 +99,9 @@ public final class ResponseBudget {
 
     private void admitWaiters() {
         while (!queue.isEmpty()) {
-            Waiter next = newestFirst ? queue.getLast() : queue.getFirst();
+            Waiter next = newestFirst
+                    ? Collections.max(queue, Comparator.comparingLong(waiter -> waiter.reservation.number))
+                    : queue.getFirst();
             if (total + next.bytes > largeCapacity) {
                 return;
             }
@@ -138,6 +144,8 @@ public final class ResponseBudget {
     public final class Reservation implements AutoCloseable {
 
         private final Client client;
+        /** Orders requests by their arrival. An expensive one may reach the queue after later ones. */
+        private final long number = opened.incrementAndGet();
         /** The size of what the request has in memory. */
         private long charged;
         /** The bytes that count against the budget: none for a small response, and more than charged after a wait. */

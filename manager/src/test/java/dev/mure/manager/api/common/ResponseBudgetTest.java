@@ -105,8 +105,9 @@ class ResponseBudgetTest {
     void onlyStalledClientsAreDisconnectedAndTheNewestRequestGoesNext() throws Exception {
         FakeClient reader = new FakeClient().request(Limits.MEDIUM_RESPONSE_BYTES);
         FakeClient stalled = new FakeClient().request(LARGE / 2);
-        Future<FakeClient> older = enqueue(() -> new FakeClient().request(LARGE));
+        FakeClient slowToBuild = new FakeClient();
         Future<FakeClient> newer = enqueue(() -> new FakeClient().request(LARGE));
+        Future<FakeClient> older = enqueue(() -> slowToBuild.request(LARGE));
 
         stalled.stalled = true;
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> stalled.disconnected);

@@ -49,14 +49,16 @@ record StackDomains(TransactionBuilder transaction, boolean rollingBack) {
 
     /** Returns the domains that the service of a waiting step serves, and that the other step gives to its own. */
     List<Domain> passing(StackStep step, StackStep other) {
-        List<String> claimed = claimedAddresses(other);
+        List<Domain> served = transaction.state().serviceByName(step.getServiceName())
+                .map(service -> ServiceDomain.servedBy(transaction.state(), service)).orElse(List.of());
+        // Called for each pair of steps, and most services serve no domain.
+        List<String> claimed = served.isEmpty() ? List.of() : claimedAddresses(other);
         if (claimed.isEmpty() || other.getServiceName().equals(step.getServiceName())
                 || !DomainHandover.isSupported(transaction.state())) {
             return List.of();
         }
         List<String> kept = claimedAddresses(step);
-        return transaction.state().serviceByName(step.getServiceName()).stream()
-                .flatMap(service -> ServiceDomain.servedBy(transaction.state(), service).stream())
+        return served.stream()
                 .filter(domain -> claimed.contains(DomainText.address(domain))
                         && !kept.contains(DomainText.address(domain)))
                 .toList();

@@ -205,9 +205,9 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
         StackDomains domains = new StackDomains(transaction, StackStates.isRollback(rollout));
         return rollout.getStepsBuilderList().stream()
                 .filter(heir -> step.getGoes() && heir.getProgress() == Progress.WAITING
+                        && !domains.passing(step.build(), heir.build()).isEmpty()
                         && readySteps.awaitedServices(heir.build()).equals(List.of(step.getServiceName()))
-                        && jobs.blockingJob(heir.build()).isEmpty()
-                        && !domains.passing(step.build(), heir.build()).isEmpty())
+                        && jobs.blockingJob(heir.build()).isEmpty())
                 .toList();
     }
 

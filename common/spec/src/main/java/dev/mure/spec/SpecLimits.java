@@ -5,6 +5,8 @@ public final class SpecLimits {
 
     /** Maximum size of a Control API request, in bytes. */
     public static final int REQUEST_BYTES = 1 << 20;
+    /** Maximum size of a service's spec as it is stored, in bytes. It leaves room for the rest of a request. */
+    public static final int SPEC_BYTES = REQUEST_BYTES - (4 << 10);
     /** Maximum number of labels per object. */
     public static final int LABELS = 250;
     /** Maximum length of a label key, in characters. */
@@ -36,9 +38,9 @@ public final class SpecLimits {
     public static final int ELEMENTS = 1_000;
     /**
      * Maximum size of any string in a Control API request, in UTF-8 bytes. This is the kernel's limit for an argument
-     * or environment variable.
+     * or environment variable, less its terminating zero.
      */
-    public static final int TEXT_BYTES = 128 << 10;
+    public static final int TEXT_BYTES = (128 << 10) - 1;
 
     private SpecLimits() {}
 }

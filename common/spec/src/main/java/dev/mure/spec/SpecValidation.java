@@ -47,9 +47,19 @@ public final class SpecValidation {
                 .filter(problem -> !problem.isError()).map(SpecProblem::message).toList();
     }
 
+    /** Checks only the size, for a spec that has grown by its defaults and by the ids that it refers to. */
+    public static void checkSize(ServiceSpec spec) throws InvalidSpecException {
+        ProblemCollector.enforce(problems -> checkSize(spec, problems));
+    }
+
+    private static boolean checkSize(ServiceSpec spec, ProblemCollector problems) {
+        return problems.require(spec.getSerializedSize() <= SpecLimits.SPEC_BYTES,
+                "the service spec has " + spec.getSerializedSize() + " bytes, at most " + SpecLimits.SPEC_BYTES
+                        + " can be stored: move long values into configs");
+    }
+
     static void check(ServiceSpec spec, ProblemCollector problems) {
-        if (!problems.require(spec.getSerializedSize() <= SpecLimits.REQUEST_BYTES - 4096,
-                "the service spec has " + spec.getSerializedSize() + " bytes: at most 1 MiB can be stored")) {
+        if (!checkSize(spec, problems)) {
             return;
         }
         UnknownFields.findFirst("spec", spec).ifPresent(unknown -> problems

@@ -61,6 +61,8 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         }
         ResolvedSpec.requireCompatibleVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
+        // A client could not send a larger spec back, not even to scale the service.
+        RequestChecks.requireValid(() -> SpecValidation.checkSize(full));
         DomainChecks.check(pending, id, ServiceSpec.getDefaultInstance(), full, takesOverDomains);
         SentFields fields = sent.map(sentSpec -> SentFields.of(pending, spec, sentSpec, full)).orElse(SentFields.NONE);
         Service.Builder service =

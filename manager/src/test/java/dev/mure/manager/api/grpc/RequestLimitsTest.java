@@ -43,7 +43,7 @@ class RequestLimitsTest {
                 RequestLimits
                         .validate(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
                 .hasValueSatisfying(message -> assertThat(message).startsWith("args: \"xxx")
-                        .endsWith("is too long: at most 131072 bytes are allowed"));
+                        .endsWith("is too long: at most 131071 bytes are allowed"));
         assertThat(
                 RequestLimits
                         .validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2)))))

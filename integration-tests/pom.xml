@@ -20,6 +20,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-spec</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-testkit</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -175,7 +175,7 @@ public final class SharedCluster
         try {
             // The leader contains these bugs, so the tests themselves may not notice them.
             for (ManagerNode manager : cluster.managers()) {
-                assertThat(manager.process().log()).doesNotContain("Skipping failed planner", "Skipping failed stack");
+                assertThat(manager.process().log()).doesNotContain("Skipping failed");
             }
             if (pooled && !failed) {
                 cluster.reset();

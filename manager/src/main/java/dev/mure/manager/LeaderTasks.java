@@ -138,7 +138,7 @@ final class LeaderTasks implements LeadershipListener {
         TermStart start = new TermStart(random.nextLong(), member.isColdStart());
         ContainedPlanning planning = new ContainedPlanning(round);
         ContainedFailures stackFailures = new ContainedFailures(ContainedFailure.Kind.STACK);
-        failures.onTermOpened(planning.failures(), stackFailures);
+        failures.onTermOpened(planning.failures(), planning.stalls(), stackFailures);
         leadership.startTerm(() -> new LeaderLoop(term.number(), start, metrics.instrument(term::submit),
                 member.feed().current(),
                 member.feed()::now, () -> ProtoTime.toTimestamp(Instant.now()), planning,

@@ -24,17 +24,27 @@ import dev.mure.v1.SetVirtualIps;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedSet;
 import java.util.TreeMap;
 
-/** A planner's result: the mutations to apply now, and the times at which to run the planner again. */
-public record Plan(List<Mutation> mutations, Wakeups wakeups) {
+/**
+ * A planner's result: the mutations to apply now, and the times at which to run the planner again.
+ *
+ * @param stalled only in the plan of a whole round: the ids of the objects that have {@linkplain Stalls stalled}
+ */
+public record Plan(List<Mutation> mutations, Wakeups wakeups, SortedSet<String> stalled) {
 
     /** The plan without mutations or wake-ups. */
     public static final Plan EMPTY = new Plan(List.of(), Wakeups.NONE);
 
     public Plan {
         mutations = List.copyOf(mutations);
+    }
+
+    public Plan(List<Mutation> mutations, Wakeups wakeups) {
+        this(mutations, wakeups, Collections.emptySortedSet());
     }
 
     /** Accumulates a plan. Most methods are shorthand for one mutation. */

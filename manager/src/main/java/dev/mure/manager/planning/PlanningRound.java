@@ -39,8 +39,8 @@ public final class PlanningRound {
     }
 
     /**
-     * Runs the planners to a fixed point. The mutations are in the order in which they were decided, and every prefix
-     * of them is safe to apply.
+     * Runs the planners to a fixed point. The mutations are in the order in which they were decided, every prefix of
+     * them is safe to apply, and each fits into a log entry.
      *
      * @throws PlanningException if a planner throws, or no fixed point is reached
      */
@@ -57,6 +57,7 @@ public final class PlanningRound {
         List<Set<TimerKey>> deferred = planners.stream().<Set<TimerKey>>map(_ -> new HashSet<>()).toList();
         boolean[] yielded = new boolean[planners.size()];
         List<Planner> involved = new ArrayList<>();
+        Stalls stalls = new Stalls();
         ClusterState current = state;
         for (int pass = 0; anyPending(pending); pass++) {
             if (pass == MAX_PASSES) {
@@ -72,9 +73,10 @@ public final class PlanningRound {
                 Plan plan;
                 try {
                     plan = planner.plan(current, toReconcile, nowMillis);
-                    if (!plan.mutations().isEmpty()) {
-                        current = apply(current, plan, nowMillis, pending);
-                        mutations.addAll(plan.mutations());
+                    List<Mutation> committable = stalls.committable(current, plan);
+                    if (!committable.isEmpty()) {
+                        current = apply(current, committable, nowMillis, pending);
+                        mutations.addAll(committable);
                         involved.add(planner);
                     }
                 } catch (RuntimeException | StackOverflowError e) {
@@ -91,7 +93,7 @@ public final class PlanningRound {
                 }
             }
         }
-        return new Plan(mutations, new Wakeups(wakeups));
+        return new Plan(mutations, new Wakeups(wakeups), stalls.ids());
     }
 
     /** Returns a round without the planners that have the given names. */
@@ -107,9 +109,9 @@ public final class PlanningRound {
         return new PlanningException("planners found no fixed point; the last plans came from " + last, involved, null);
     }
 
-    /** Returns the state after the plan, and adds the plan's changes to those pending. */
-    private static ClusterState apply(ClusterState state, Plan plan, long nowMillis, Changes[] pending) {
-        ApplyResult applied = Applier.applyAhead(state, transaction(state, plan.mutations(), nowMillis));
+    /** Returns the state after the mutations, and adds their changes to those pending. */
+    private static ClusterState apply(ClusterState state, List<Mutation> mutations, long nowMillis, Changes[] pending) {
+        ApplyResult applied = Applier.applyAhead(state, transaction(state, mutations, nowMillis));
         addToEach(pending, Changes.between(state, applied.delta(), applied.state()));
         return applied.state();
     }

@@ -7,6 +7,7 @@ import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.TransactionParts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import io.grpc.Status;
@@ -58,7 +59,9 @@ public final class Forecaster {
         PendingSnapshot snapshot =
                 decisions.commit((pending, now) -> DecisionResult.unchanged(new PendingSnapshot(pending, now)),
                         LeaderForwarding.timeLeft());
-        return new DryRun<>(snapshot.state, snapshot.nowMillis, decision.decide(snapshot.state, snapshot.nowMillis));
+        DecisionResult<A> result = decision.decide(snapshot.state, snapshot.nowMillis);
+        TransactionParts _ = TransactionParts.ofDecision(snapshot.state, result);
+        return new DryRun<>(snapshot.state, snapshot.nowMillis, result);
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NodeImages;
@@ -56,8 +57,10 @@ final class ReportQueue {
             new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(1));
     private static final Duration ACK_LINGER_PER_SESSION = Duration.ofNanos(200_000);
     private static final Duration MAX_ACK_LINGER = Duration.ofMillis(100);
-    /** A report becomes one transaction, which must stay below 1 MiB. */
-    private static final int MAX_BYTES = 512 << 10;
+    /** A report becomes one transaction, which is larger than the report. */
+    private static final int MAX_BYTES = EntryLimit.PREFERRED_BYTES / 2;
+    /** An allowance for each volume's result, which rewrites the whole record of its move or backups. */
+    private static final int RECORD_BYTES = 4 << 10;
 
     /** The uncommitted observations of one session's agent. */
     private static final class PendingObservations {
@@ -319,7 +322,7 @@ final class ReportQueue {
             session.getValue().volumes.clear();
             List<VolumeResult> results = List.copyOf(session.getValue().results.values());
             session.getValue().results.clear();
-            bytes += results.stream().mapToInt(VolumeResult::getSerializedSize).sum();
+            bytes += results.stream().mapToInt(result -> result.getSerializedSize() + RECORD_BYTES).sum();
             long routesIndex = session.getValue().ackedRoutesIndex;
             session.getValue().ackedRoutesIndex = 0;
             Optional<AttachedContainers> containers = session.getValue().containers;

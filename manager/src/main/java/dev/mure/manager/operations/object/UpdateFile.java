@@ -17,6 +17,7 @@ import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.TransactionParts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FileVersion;
@@ -121,8 +122,24 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
             // The version may stem from a deployment. Counting this update makes rollbacks keep it.
             mutations.add(CreateFile.put(next, kind, content));
         }
-        return new DecisionResult<>(mutations, Optional.empty(),
+        DecisionResult<UpdateFileResponse> result = new DecisionResult<>(mutations, Optional.empty(),
                 response.setIndex(NextState.index(pending, mutations)).build());
+        requireOneEntry(pending, result, FileReference.kindName(kind), previous.getName());
+        return result;
+    }
+
+    /** The leader would reject the result too, but could not tell the way out. */
+    private static void requireOneEntry(ClusterState pending, DecisionResult<UpdateFileResponse> result, String kind,
+            String name) throws RejectedException {
+        try {
+            TransactionParts _ = TransactionParts.ofDecision(pending, result);
+        } catch (RejectedException tooLarge) {
+            int users = result.response().getServicesCount() + result.response().getJobsCount();
+            throw new RejectedException(tooLarge.kind(), kind + ' ' + name + ": its " + users
+                    + " services are too large to be updated at once: create it under a new name, and switch each"
+                    + " service with 'mure service update --" + kind + "-rm " + name + " --" + kind
+                    + "-add source=NEW_NAME,target=PATH SERVICE'");
+        }
     }
 
     private void requireExpectedVersion(KindCase kind, NamedObject current) throws RejectedException {

@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.service;
 
 import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;

@@ -13,11 +13,13 @@ import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
+import dev.mure.manager.planning.rollout.RevisionMarks;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.Rotations;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -87,6 +89,9 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         ServiceSpec after = SpecDefaults.complete(
                 ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
+        if (after.getSerializedSize() > before.getSerializedSize()) {
+            RequestChecks.requireValid(() -> SpecValidation.checkSize(after));
+        }
         DomainChecks.check(pending, service.getId(), before, after, request.getTakeOverDomains());
         ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
         RequestLogin login = RequestLogin.of(request);
@@ -179,7 +184,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .setHostnameIsNodeName(
                         ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
-        List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+        List<Mutation> mutations = new ArrayList<>(applyPolicies(pending, service, after));
         if (TaskStates.hasIngress(service.getEndpoint())) {
             // The record of the outgoing revision lacks what it has served since, or is missing after an upgrade.
             mutations.addAll(targets.refresh(NextState.of(pending, mutations, nowMillis), service));
@@ -199,7 +204,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         if (changed || request.hasSent()) {
             Optional<Revision> current = pending.currentRevision(service);
             SentFields sent = sentFields(pending, service, after, current.map(Revision::getImageDigest).orElse(""));
-            mutations.addAll(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+            mutations.addAll(applyPolicies(pending, service, after));
             current.filter(revision -> !sent.storeIn(revision.toBuilder()).build().equals(revision))
                     .map(revision -> sent.storeIn(revision.toBuilder())
                             .setTask(TaskPolicies.withPolicies(revision.getTask(), after.getTask())))
@@ -231,6 +236,10 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         Effect effect = !changed && mutations.size() == specMutationCount ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
         return result(pending, service, resumed ? Effect.RESUMED : effect, service.getRevision(), mutations,
                 List.of());
+    }
+
+    private static List<Mutation> applyPolicies(ClusterState pending, Service service, ServiceSpec after) {
+        return RevisionMarks.toMutations(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
     }
 
     /**

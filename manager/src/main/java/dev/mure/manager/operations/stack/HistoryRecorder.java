@@ -1,7 +1,6 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.service.ServiceViews;
-import dev.mure.manager.operations.service.TaskPolicies;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
@@ -9,6 +8,7 @@ import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployedService;
 import dev.mure.v1.Release;

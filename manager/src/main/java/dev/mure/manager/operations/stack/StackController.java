@@ -91,8 +91,8 @@ public final class StackController extends LeaderTask {
         } catch (RuntimeException | StackOverflowError e) {
             skip(stack, e);
         } catch (RejectedException e) {
-            // The leader thread turns the exception of a decision into this kind of rejection.
-            if (e.kind() == RejectedException.Kind.INTERNAL) {
+            // The leader thread rejects a decision that throws or is too large. Waiting for a feature level is no failure.
+            if (e.kind() != RejectedException.Kind.FAILED_PRECONDITION) {
                 skip(stack, e);
             }
         } catch (NotLeadingException | OutcomeUnknownException e) {

@@ -107,6 +107,7 @@ public final class Explanations {
         List<Finding> findings = new ArrayList<>(findClusterWide());
         QuotaCauses.ofCluster(state).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
         findings.addAll(ReceiverCauses.find(state, nowMillis));
+        ContainedFailureCauses.ofNamedObjects(state, managers).forEach(cause -> findings.add(Finding.ofCluster(cause)));
         new SmallNetworks(state).find().forEach(cause -> findings.add(Finding.ofCluster(cause)));
         nodeCauses.sharedHostnames().forEach(cause -> findings.add(Finding.ofCluster(cause)));
         DeployCertificateCauses.of(state, nowMillis).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
@@ -246,7 +247,7 @@ public final class Explanations {
         if (service.hasOneOff()) {
             return List.of(); // Its client is told of its problems.
         }
-        List<Finding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>(ContainedFailureCauses.ofService(service, managers));
         Optional<Cause> serviceCause = serviceCauses.of(service);
         serviceCause.ifPresent(cause -> findings.add(Finding.of(service, cause)));
         if (service.getRemoved()) {

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.network.MeshPlanner;
 import dev.mure.manager.planning.network.NetworkRemovalPlanner;
 import dev.mure.manager.planning.network.VirtualIpPlanner;
 import dev.mure.manager.planning.quota.QuotaPlanner;
+import dev.mure.manager.planning.rollout.PolicyPlanner;
 import dev.mure.manager.planning.rollout.RevisionPlanner;
 import dev.mure.manager.planning.rollout.RolloutPlanner;
 import dev.mure.manager.planning.schedule.SchedulePlanner;
@@ -34,7 +35,8 @@ public final class Planners {
     /**
      * Returns all planners.
      *
-     * <p>The order affects correctness in four places. The rollout, volume and bind planners must see terminated tasks before
+     * <p>The order affects correctness in five places. Revisions must have equal policies before any planner compares
+     * them. The rollout, volume and bind planners must see terminated tasks before
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
      * desired. A task that is prepared away from its data must be replaced before any planner can start it, also after a
      * cancelled move. A job's timer must see the job's next tasks, or it would start over between two of them. A failure
@@ -68,6 +70,7 @@ public final class Planners {
      */
     public static List<Planner> inOrder(IdSource ids, int batchSize) {
         return List.of(
+                new PolicyPlanner(),
                 new LivenessPlanner(),
                 new VolumePlanner(),
                 new BindPlanner(),

@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.leader;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
@@ -10,12 +11,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the planners or the stacks that the leader of one term skips because they failed, and when to retry each.
- * Updated by one thread; any thread may list them.
+ * Tracks the planners, the stacks or the objects that the leader of one term skips because they failed, and when to
+ * retry each. Updated by one thread; any thread may list them.
  */
 public final class ContainedFailures {
 
@@ -40,7 +42,7 @@ public final class ContainedFailures {
      *
      * @param effect the consequence for users
      */
-    public void record(String name, String effect, Throwable cause, ClusterState state, long nowMillis) {
+    public void record(String name, String effect, @Nullable Throwable cause, ClusterState state, long nowMillis) {
         Skipped previous = byName.get(name);
         int retries = previous == null ? 0 : previous.retries + 1;
         Timestamp since = previous == null ? StateTime.wallTime(state, nowMillis) : previous.failure.getSince();
@@ -48,7 +50,7 @@ public final class ContainedFailures {
                 ContainedFailure.newBuilder().setKind(kind).setName(name).setEffect(effect).setSince(since).build();
         Duration delay = RETRY_DELAY.delay(retries);
         byName.put(name, new Skipped(failure, retries, nowMillis + delay.toMillis()));
-        log.error("Skipping failed {} {}; will retry in {} s", noun, name, delay.toSeconds(), cause);
+        log.error("Skipping failed {} {}; will retry in {} s: {}", noun, name, delay.toSeconds(), effect, cause);
     }
 
     /** Forgets a failure, if there is one. */
@@ -71,6 +73,11 @@ public final class ContainedFailures {
             millis = Math.clamp(skipped.retryMillis - nowMillis, 0, millis);
         }
         return millis;
+    }
+
+    /** Returns the state time of each next retry. */
+    Map<String, Long> retryTimes() {
+        return Maps.transformValues(byName, Skipped::retryMillis);
     }
 
     public List<String> names() {

@@ -3,9 +3,10 @@ package dev.mure.manager.replication.leader;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.Wakeups;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.manager.state.store.ApplyResult;
+import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.v1.Mutation;
@@ -43,14 +44,7 @@ public final class LeaderLoop implements AutoCloseable {
      * flight are batched into the next entry.
      */
     private static final int MAX_ENTRIES_IN_FLIGHT = 2;
-    private static final int MAX_ENTRY_BYTES = 1 << 20;
-    /**
-     * Large enough for an update of a large config, which includes the content and new revisions of all services that
-     * use it.
-     */
-    private static final int MAX_REQUEST_BYTES = 2 << 20;
     private static final int MAX_TASKS_PER_ROUND = 500;
-    private static final int MAX_MUTATIONS_PER_TRANSACTION = 1_000;
     private static final long MAX_WAIT_MILLIS = 60_000;
     /** Poll interval until the term's first entry is committed, which takes about ten times as long. */
     private static final long STARTUP_POLL_MILLIS = 2;
@@ -144,14 +138,9 @@ public final class LeaderLoop implements AutoCloseable {
     /**
      * Builds the entry that records that there is a leader again. It must precede any decision based on elapsed time.
      */
-    private PendingEntry firstEntry() {
-        PendingEntry first = newEntry();
+    private PendingEntry firstEntry() throws InterruptedException {
         long now = now();
-        List<Mutation> mutations = termStart.mutations(pending, now);
-        if (!mutations.isEmpty()) {
-            appendWithoutPlanning(newTransaction(now).addAllMutations(mutations).build(), first);
-        }
-        return first;
+        return appendPlan(new Plan(termStart.mutations(pending, now), Wakeups.NONE), now, newEntry());
     }
 
     /**
@@ -239,17 +228,15 @@ public final class LeaderLoop implements AutoCloseable {
                 respondUnchanged(request, entry, () -> request.complete(result.response()));
                 return entry;
             }
+            TransactionParts parts = TransactionParts.ofDecision(pending, result);
             if (result.mutations().isEmpty()) {
                 request.markUnchanged();
             }
-            Transaction transaction = withClocks(decided.get(), now).build();
-            if (transaction.getSerializedSize() > MAX_REQUEST_BYTES) {
-                throw new RejectedException(RejectedException.Kind.INVALID,
-                        "the request makes a change of " + transaction.getSerializedSize()
-                                + " bytes, at most " + MAX_REQUEST_BYTES + " are allowed: make it smaller");
+            Transaction first = withClocks(decided.get(), now).clearMutations().addAllMutations(parts.first()).build();
+            PendingEntry target = appendDecided(first, result.author(), entry);
+            for (List<Mutation> part : TransactionParts.ofPlan(parts.following())) {
+                target = appendDecided(newTransaction(part, now), result.author(), target);
             }
-            PendingEntry target = flushIfFull(transaction, entry);
-            append(transaction, result.author(), target);
             target.afterCommit(() -> request.complete(result.response()));
             return target;
         } catch (RejectedException rejection) {
@@ -296,51 +283,38 @@ public final class LeaderLoop implements AutoCloseable {
         return appendPlan(planning.run(pending.withClocks(now, wallClock.get()), changes, now), now, entry);
     }
 
+    /** Adds no changes to the work queue: the planners have already seen those of their own plan. */
     private PendingEntry appendPlan(Plan plan, long now, PendingEntry entry) throws InterruptedException {
         workQueue.add(plan.wakeups());
         PendingEntry current = entry;
-        List<Mutation> mutations = plan.mutations();
-        for (int from = 0; from < mutations.size(); from += MAX_MUTATIONS_PER_TRANSACTION) {
-            int to = Math.min(mutations.size(), from + MAX_MUTATIONS_PER_TRANSACTION);
-            Transaction transaction = newTransaction(now).addAllMutations(mutations.subList(from, to)).build();
-            current = flushIfFull(transaction, current);
-            appendWithoutPlanning(transaction, current);
+        for (List<Mutation> part : TransactionParts.ofPlan(plan.mutations())) {
+            current = append(TransactionWithEvents.of(pending, newTransaction(part, now), ""), current);
         }
         return current;
     }
 
-    private PendingEntry flushIfFull(Transaction transaction, PendingEntry entry) throws InterruptedException {
-        if (entry.isEmpty() || entry.canFit(transaction, MAX_DECISIONS_PER_ENTRY, MAX_ENTRY_BYTES)) {
-            return entry;
-        }
-        submit(entry);
-        return newEntry();
-    }
-
-    private void append(Transaction transaction, String author, PendingEntry entry) {
-        ClusterState before = pending;
-        ApplyResult applied = apply(transaction, author, entry);
-        workQueue.add(Changes.between(before, applied.delta(), applied.state()));
-    }
-
-    /**
-     * Adds nothing to the work queue: the planners have already seen the changes of their own plan, or are about to
-     * re-evaluate everything.
-     */
-    private void appendWithoutPlanning(Transaction transaction, PendingEntry entry) {
-        var _ = apply(transaction, "", entry);
-    }
-
-    private ApplyResult apply(Transaction transaction, String author, PendingEntry entry) {
+    private PendingEntry appendDecided(Transaction transaction, String author, PendingEntry entry)
+            throws InterruptedException {
         TransactionWithEvents withEvents = TransactionWithEvents.of(pending, transaction, author);
-        ApplyResult applied = withEvents.applied();
-        if (applied.results().getFirst() instanceof TransactionResult.Rejected rejected) {
+        workQueue.add(Changes.between(pending, withEvents.applied().delta(), withEvents.applied().state()));
+        return append(withEvents, entry);
+    }
+
+    /** Adds the transaction to the pending state and to the entry or, if that is full, to the next. Returns its entry. */
+    private PendingEntry append(TransactionWithEvents withEvents, PendingEntry entry) throws InterruptedException {
+        if (withEvents.applied().results().getFirst() instanceof TransactionResult.Rejected rejected) {
             throw new IllegalStateException(
                     "a decision does not apply to the state it was based on: " + rejected.reason());
         }
-        pending = applied.state();
-        entry.add(withEvents.transaction(), pending.featureLevel());
-        return applied;
+        PendingEntry target = entry;
+        if (!entry.isEmpty()
+                && !entry.canFit(withEvents.transaction(), MAX_DECISIONS_PER_ENTRY, EntryLimit.PREFERRED_BYTES)) {
+            submit(entry);
+            target = newEntry();
+        }
+        pending = withEvents.applied().state();
+        target.add(withEvents.transaction(), pending.featureLevel());
+        return target;
     }
 
     private void submit(PendingEntry entry) throws InterruptedException {
@@ -386,8 +360,8 @@ public final class LeaderLoop implements AutoCloseable {
         return new PendingEntry(term, pending.featureLevel());
     }
 
-    private Transaction.Builder newTransaction(long now) {
-        return withClocks(Transaction.newBuilder(), now);
+    private Transaction newTransaction(List<Mutation> mutations, long now) {
+        return withClocks(Transaction.newBuilder(), now).addAllMutations(mutations).build();
     }
 
     private Transaction.Builder withClocks(Transaction.Builder transaction, long now) {

@@ -1,11 +1,9 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.disk.EntryCodec;
-import dev.mure.manager.replication.raft.disk.RatisProperties;
-
+import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Batch;
-import dev.mure.v1.Transaction;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -40,12 +38,6 @@ public final class LeaderTerm {
 
     /** Maximum total size of the batches in flight. */
     public static final int MAX_IN_FLIGHT_BYTES = 16 << 20;
-
-    /** Maximum size of a transaction. */
-    public static final int MAX_TRANSACTION_BYTES = 1 << 20;
-
-    /** Maximum size of a batch: Ratis' entry limit minus an allowance for the envelope. */
-    public static final int MAX_BATCH_BYTES = RatisProperties.MAX_ENTRY_BYTES - (64 << 10);
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTerm.class);
 
@@ -107,9 +99,9 @@ public final class LeaderTerm {
             throw new IllegalArgumentException(
                     "a batch of term " + batch.getTerm() + " was submitted in term " + number);
         }
-        Optional<String> sizeError = checkSize(batch);
-        if (sizeError.isPresent()) {
-            return dropped(sizeError.get());
+        if (batch.getSerializedSize() > EntryLimit.BATCH_BYTES) {
+            return dropped("a batch of " + batch.getSerializedSize() + " bytes, at most " + EntryLimit.BATCH_BYTES
+                    + " are allowed");
         }
         Proposal proposal = new Proposal(batch, codec, this::onProposalDone);
         if (!isOpen()) {
@@ -226,19 +218,6 @@ public final class LeaderTerm {
         batchPermits.release();
         bytePermits.release(proposal.size());
         proposal.outcome().complete(outcome);
-    }
-
-    private static Optional<String> checkSize(Batch batch) {
-        for (Transaction transaction : batch.getTransactionsList()) {
-            if (transaction.getSerializedSize() > MAX_TRANSACTION_BYTES) {
-                return Optional.of("a transaction of " + transaction.getSerializedSize() + " bytes, at most "
-                        + MAX_TRANSACTION_BYTES + " are allowed");
-            }
-        }
-        return batch.getSerializedSize() > MAX_BATCH_BYTES
-                ? Optional.of("a batch of " + batch.getSerializedSize() + " bytes, at most " + MAX_BATCH_BYTES
-                        + " are allowed")
-                : Optional.empty();
     }
 
     private String closedReason() {

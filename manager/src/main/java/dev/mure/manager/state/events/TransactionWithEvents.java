@@ -1,6 +1,7 @@
 package dev.mure.manager.state.events;
 
 import dev.mure.features.Feature;
+import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
@@ -17,6 +18,9 @@ import java.util.List;
  */
 public record TransactionWithEvents(Transaction transaction, ApplyResult applied) {
 
+    /** The term and feature level of a batch, and the length of its transaction. */
+    private static final int BATCH_HEADER_BYTES = 32;
+
     /**
      * Derives the events of a decided transaction and adds them to it.
      *
@@ -31,7 +35,20 @@ public record TransactionWithEvents(Transaction transaction, ApplyResult applied
         if (events.isEmpty() || !applied.state().managersWithout(Feature.EVENTS).isEmpty()) {
             return new TransactionWithEvents(decided, applied);
         }
-        Transaction withEvents = decided.toBuilder().addAllEvents(events).build();
+        Transaction withEvents = withEventsThatFit(decided, events);
         return new TransactionWithEvents(withEvents, Applier.applyAhead(before, withEvents));
+    }
+
+    /** Only the very largest transactions leave little room, and no event is worth giving up its change for. */
+    private static Transaction withEventsThatFit(Transaction decided, List<Event> events) {
+        Transaction.Builder transaction = decided.toBuilder();
+        int room = EntryLimit.BATCH_BYTES - BATCH_HEADER_BYTES - decided.getSerializedSize();
+        for (Event event : events) {
+            if (EntryLimit.sizeOf(event) <= room) {
+                room -= EntryLimit.sizeOf(event);
+                transaction.addEvents(event);
+            }
+        }
+        return transaction.build();
     }
 }

@@ -13,7 +13,9 @@ import dev.mure.v1.GetTermRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.PeerGrpc;
+import dev.mure.v1.Service;
 import dev.mure.v1.Stack;
+import dev.mure.v1.VolumeData;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.time.Duration;
@@ -87,6 +89,27 @@ class ExplainContainedFailuresTest {
 
         assertThat(problemKeys(toLeader)).isEmpty();
         assertThat(problemKeys(toFollower)).isEmpty();
+    }
+
+    @Test
+    void everyManagerNamesAStalledObject() {
+        leader.state.apply(Mutation.newBuilder().setPutService(Service.newBuilder().setId("s1").setName("web")).build(),
+                Mutation.newBuilder().setPutObject(
+                        NamedObject.newBuilder().setId("v1").setName("data").setVolume(VolumeData.getDefaultInstance()))
+                        .build());
+        ContainedFailures stalls = new ContainedFailures(ContainedFailure.Kind.OBJECT);
+        leader.failures.onTermOpened(stalls);
+        stalls.record("s1", "it is too large", null, leader.state.current(), 0);
+        stalls.record("v1", "it is too large", null, leader.state.current(), 0);
+        probeLeader();
+
+        for (ManagedChannel manager : List.of(toLeader, toFollower)) {
+            assertThat(ControlGrpc.newBlockingStub(manager).explain(ExplainRequest.getDefaultInstance())
+                    .getExplanationsList()).extracting(problem -> problem.getName() + ": " + problem.getSummary())
+                    .containsExactly("cluster: the record of volume data is out of date: it is too large",
+                            "web: no task is started or updated: it is too large");
+            assertThat(problemKeys(manager, "web")).containsExactly("change-too-large/s1");
+        }
     }
 
     @Test

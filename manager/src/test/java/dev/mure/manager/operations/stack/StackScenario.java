@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
@@ -16,6 +17,7 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.TransactionParts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
@@ -50,6 +52,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Simulates a two-node cluster with the stack {@code shop}, which the leader reconciles as time advances. Image names
@@ -239,8 +242,12 @@ final class StackScenario {
 
     <R> R decide(Decision<R> decision) throws RejectedException {
         DecisionResult<R> result = decision.decide(state(), cluster.now());
-        commit(result.mutations());
+        commit(TransactionParts.ofDecision(state(), result));
         return result.response();
+    }
+
+    private void commit(TransactionParts parts) {
+        commit(Stream.concat(parts.first().stream(), parts.following().stream()).toList());
     }
 
     void commit(List<Mutation> mutations) {
@@ -260,7 +267,7 @@ final class StackScenario {
 
     void reconcile() {
         for (NamedObject stack : state().objects(KindCase.STACK)) {
-            commit(new ReconcileStack(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
+            assertThatNoException().isThrownBy(() -> decide(new ReconcileStack(stack.getId(), this::nextId)));
         }
     }
 

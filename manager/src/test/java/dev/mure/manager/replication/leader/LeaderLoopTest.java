@@ -6,18 +6,22 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.SkippablePlanner;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.rollout.RevisionMarks;
 import dev.mure.manager.replication.raft.CommitOutcome;
+import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.Event;
 import dev.mure.v1.Leadership;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NoOpRecord;
@@ -25,6 +29,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.RequestRecord;
+import dev.mure.v1.Revision;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Transaction;
 import java.time.Duration;
@@ -42,6 +47,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -54,6 +60,7 @@ class LeaderLoopTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
+    private static final int LARGE_REVISIONS = 6;
 
     /** A proposed batch and its outcome, which the test completes. */
     private record ProposedBatch(Batch batch, CompletableFuture<CommitOutcome> outcome) {}
@@ -428,14 +435,71 @@ class LeaderLoopTest {
     void rejectsAnOversizedRequestWithoutChanges() throws Exception {
         startLeading();
         Future<String> response = commitAsync((pending, now) -> new DecisionResult<>(
-                List.of(putNode("n1", "x".repeat(2 << 20))), Optional.empty(), "never"));
+                List.of(putNode("n1", "x".repeat(EntryLimit.CHANGE_BYTES))), Optional.empty(), "never"));
         ProposedBatch confirmation = proposals.take();
         commit(confirmation);
 
         assertThatThrownBy(response::get).isInstanceOf(ExecutionException.class).cause()
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining("make it smaller");
+                .hasMessageContaining("at most " + EntryLimit.CHANGE_BYTES + " are allowed");
         assertThat(confirmation.batch().getTransactionsList()).isEmpty();
+    }
+
+    @Test
+    void commitsTheLargestRequestWithTheEventsThatFit() throws Exception {
+        startLeading();
+        Future<String> response = commitAsync((pending, now) -> new DecisionResult<>(
+                List.of(putNode("n1", "x".repeat(EntryLimit.CHANGE_BYTES - 100)), putNode("n2", "small")),
+                Optional.empty(), "done"));
+        ProposedBatch entry = proposals.take();
+        commit(entry);
+
+        assertThat(response.get()).isEqualTo("done");
+        assertThat(entry.batch().getTransactions(0).getEventsList()).extracting(Event::getId).containsExactly("n2");
+    }
+
+    @Test
+    void splitsAPlanByBytes() throws Exception {
+        startLeading((state, _, _) -> {
+            Plan.Builder plan = new Plan.Builder();
+            if (state.node("n1").isPresent() && state.revisionsOf("web").isEmpty()) {
+                largeRevisions("old").forEach(plan::put);
+            }
+            return plan.build();
+        });
+        Future<String> _ = commitAsync(put("n1"));
+
+        while (applied.revisionsOf("web").size() < LARGE_REVISIONS) {
+            commit(proposals.take());
+        }
+
+        assertThat(steppedDown.getCount()).isOne();
+    }
+
+    @Test
+    void respondsToARequestOfSeveralEntriesAfterTheLast() throws Exception {
+        applied = NextState.of(applied, RevisionMarks.toMutations(largeRevisions("old")), 0);
+        long index = applied.index();
+        startLeading();
+        Future<String> response = commitAsync((_, _) -> new DecisionResult<>(
+                Stream.concat(RevisionMarks.toMutations(largeRevisions("new")).stream(),
+                        Stream.of(putNode("n1", "one"))).toList(),
+                Optional.of(RequestRecord.newBuilder().setId("r1").build()), "done"));
+
+        commit(proposals.take());
+        assertThat(applied.node("n1")).isPresent();
+        assertThat(applied.request("r1").orElseThrow().getIndex()).isEqualTo(index + 1);
+        while (applied.revisionsOf("web").stream().anyMatch(revision -> revision.getMessage().startsWith("old"))) {
+            assertThat(response.isDone()).isFalse();
+            commit(proposals.take());
+        }
+
+        assertThat(response.get()).isEqualTo("done");
+    }
+
+    private static List<Revision> largeRevisions(String message) {
+        return IntStream.rangeClosed(1, LARGE_REVISIONS).mapToObj(number -> Revision.newBuilder().setServiceId("web")
+                .setNumber(number).setMessage(message + "x".repeat(1_000_000)).build()).toList();
     }
 
     @Test
@@ -462,6 +526,7 @@ class LeaderLoopTest {
     }
 
     private void commit(ProposedBatch entry) {
+        assertThat(entry.batch().getSerializedSize()).isLessThanOrEqualTo(EntryLimit.BATCH_BYTES);
         ApplyResult result = Applier.apply(applied, entry.batch(), entry.batch().getTerm());
         applied = result.state();
         entry.outcome().complete(new CommitOutcome.Applied(result.results(), applied.index()));

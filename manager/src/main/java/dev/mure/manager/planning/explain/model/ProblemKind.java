@@ -9,6 +9,8 @@ public enum ProblemKind {
     ROOT_OUT_OF_TIME, STATE_QUOTA, HEAP_TOO_SMALL,
     // Bugs that the leader contains.
     PLANNER_SKIPPED, STACK_SKIPPED,
+    // A change does not fit into a log entry.
+    CHANGE_TOO_LARGE,
     // Problems of a client certificate.
     DEPLOY_CERTIFICATE_EXPIRING,
     // Problems of a node.

@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft.disk;
 
 import dev.mure.manager.replication.raft.LeaderTerm;
-
+import dev.mure.manager.state.limits.EntryLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,9 +15,6 @@ import org.apache.ratis.util.TimeDuration;
  * Translates {@link RaftSettings} into Ratis properties. Comments give the reasons for deviating from Ratis' defaults.
  */
 public final class RatisProperties {
-
-    /** Maximum size of a log entry in Ratis; a leader that is given a larger entry steps down. */
-    public static final int MAX_ENTRY_BYTES = 4 << 20;
 
     private static final long MIN_SEGMENT_BYTES = 64 << 10;
     private static final long MAX_SEGMENT_BYTES = 8 << 20;
@@ -97,10 +94,10 @@ public final class RatisProperties {
         // Far above LeaderTerm's limits, so that Ratis never has to reject a write.
         RaftServerConfigKeys.Write.setElementLimit(properties, 4 * LeaderTerm.MAX_IN_FLIGHT);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(2L * LeaderTerm.MAX_IN_FLIGHT_BYTES));
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(EntryLimit.ENTRY_BYTES));
         // The minimum that Ratis accepts: one entry with length and checksum. The whole buffer is resident, and the
         // default is twice as large.
-        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES + 8));
+        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(EntryLimit.ENTRY_BYTES + 8));
         // No heartbeats are sent during a snapshot transfer, so each chunk must be delivered and acknowledged well
         // within an election timeout.
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties,
@@ -111,7 +108,7 @@ public final class RatisProperties {
         // Ratis multiplies this timeout by the element limit.
         GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(properties,
                 millis(SNAPSHOT_RESPONSE_TIMEOUT.dividedBy(MAX_SNAPSHOT_CHUNKS_IN_FLIGHT)));
-        GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf("8MB"));
+        GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(2L * EntryLimit.ENTRY_BYTES));
     }
 
     private static TimeDuration millis(Duration duration) {

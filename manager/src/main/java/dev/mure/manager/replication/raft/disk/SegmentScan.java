@@ -1,6 +1,7 @@
 package dev.mure.manager.replication.raft.disk;
 
 import com.google.protobuf.CodedOutputStream;
+import dev.mure.manager.state.limits.EntryLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -101,7 +102,7 @@ final class SegmentScan {
             more = (next & CONTINUATION_BIT) != 0 && width < MAX_LENGTH_BYTES;
         }
         long end = position + width + length + Integer.BYTES;
-        if (length > RatisProperties.MAX_ENTRY_BYTES
+        if (length > EntryLimit.ENTRY_BYTES
                 || width != CodedOutputStream.computeUInt32SizeNoTag((int) length)) {
             return damaged("the record of index " + (lastIndex + 1) + " has an invalid length",
                     Math.min(nextSector(position + width - 1), bytes.length));

@@ -1,7 +1,7 @@
-package dev.mure.manager.operations.service;
+package dev.mure.manager.planning.service;
 
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
@@ -27,15 +27,19 @@ public final class TaskPolicies {
         return changed.build();
     }
 
-    /** Copies the policies of a spec into all retained revisions, so that a rollback does not change them. */
-    static List<Mutation> applyToRevisions(ClusterState state, Service service, TaskSpec policies) {
-        return state.revisionsOf(service.getId())
-                .stream()
+    /**
+     * Copies the policies of a spec into all retained revisions, so that a rollback does not change them. Returns the
+     * revisions that change.
+     */
+    public static List<Revision> applyToRevisions(ClusterState state, Service service, TaskSpec policies) {
+        return state.revisionsOf(service.getId()).stream()
+                .filter(revision -> !hasPolicies(revision.getTask(), policies))
                 .map(revision -> revision.toBuilder().setTask(withPolicies(revision.getTask(), policies)).build())
-                .filter(revision -> state.revision(service.getId(), revision.getNumber())
-                        .filter(revision::equals)
-                        .isEmpty())
-                .map(revision -> Mutation.newBuilder().setPutRevision(revision).build())
                 .toList();
+    }
+
+    private static boolean hasPolicies(TaskSpec task, TaskSpec policies) {
+        return task.getRestart().equals(policies.getRestart())
+                && task.getContainer().getStopGracePeriod().equals(policies.getContainer().getStopGracePeriod());
     }
 }

@@ -169,8 +169,8 @@ public final class ResponseBudget {
         }
 
         /**
-         * Builds a response, or its next part once the previous one has been sent. If a charge is denied, the result is dropped, and the builder runs again
-         * after a wait.
+         * Builds a response, or its next part once the previous one has been sent. If a charge is denied, the result is
+         * dropped, and the builder runs again after a wait.
          *
          * @param builder has no side effects, and returns a failure as its result
          * @throws StatusException if the wait times out, or the reservation is closed
@@ -279,9 +279,14 @@ public final class ResponseBudget {
 
         private boolean hasRoomFor(long bytes) {
             long others = total - held;
-            return bytes <= Limits.MEDIUM_RESPONSE_BYTES || (hasRead && newestFirst)
-                    ? others + bytes <= capacity
-                    : others + bytes <= largeCapacity && queue.isEmpty();
+            if (bytes <= Limits.MEDIUM_RESPONSE_BYTES || (hasRead && newestFirst)) {
+                return others + bytes <= capacity;
+            }
+            // Half of the reserve, so that a few slow readers of large lists do not hold up Prometheus or 'service ls'.
+            if (bytes <= Limits.MODERATE_RESPONSE_BYTES) {
+                return others + bytes <= (capacity + largeCapacity) / 2;
+            }
+            return others + bytes <= largeCapacity && queue.isEmpty();
         }
 
         private void hold(long bytes) {

@@ -83,6 +83,8 @@ public final class Limits {
     public static final int SMALL_RESPONSE_BYTES = 16 << 10;
     /** A response of at most this size does not wait behind larger ones. */
     public static final int MEDIUM_RESPONSE_BYTES = 256 << 10;
+    /** Neither does a response of at most this size, such as the metrics, while seven eighths of the budget suffice. */
+    public static final int MODERATE_RESPONSE_BYTES = 2 << 20;
     /** Maximum time that a response waits for its share of the budget. */
     public static final Duration RESPONSE_WAIT = Duration.ofSeconds(60);
     /** A client that reads nothing for this long is disconnected if responses are waiting for the budget. */

@@ -102,6 +102,23 @@ class ResponseBudgetTest {
     }
 
     @Test
+    void slowReadersOfLargeListsDoNotHoldUpAModerateResponse() throws Exception {
+        budget = new ResponseBudget(16L * Limits.MODERATE_RESPONSE_BYTES, Duration.ofMinutes(5));
+        new FakeClient().request(12L * Limits.MODERATE_RESPONSE_BYTES);
+        FakeClient large = new FakeClient();
+        var _ = enqueue(() -> large.request(Limits.MODERATE_RESPONSE_BYTES + 1));
+
+        assertThat(new FakeClient().request(Limits.MODERATE_RESPONSE_BYTES).attempts).hasValue(1);
+        assertThat(new FakeClient().request(Limits.MODERATE_RESPONSE_BYTES).attempts).hasValue(1);
+        FakeClient third = new FakeClient();
+        var _ = enqueue(() -> third.request(Limits.MODERATE_RESPONSE_BYTES));
+        assertThat(new FakeClient().request(Limits.MEDIUM_RESPONSE_BYTES).attempts).hasValue(1);
+
+        large.disconnect();
+        third.disconnect();
+    }
+
+    @Test
     void onlyStalledClientsAreDisconnectedAndTheNewestRequestGoesNext() throws Exception {
         FakeClient reader = new FakeClient().request(Limits.MEDIUM_RESPONSE_BYTES);
         FakeClient stalled = new FakeClient().request(LARGE / 2);

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests lists above the size of a message, and clients that never read them, on a follower with the heap of a 1 GB
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("long")
 @Tag("docker-api")
+@Isolated("each flood takes both cores of a small host")
 class LargeListsIT {
 
     private static final int CONFIGS = 40;

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.common;
 
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * Makes the requests for one kind of expensive response take turns. Virtual threads are not preempted, so thousands of
@@ -17,6 +18,16 @@ public final class BuildQueue {
 
     public BuildQueue(int concurrency) {
         turns = new Semaphore(concurrency, true);
+    }
+
+    /** Waits for a turn, and builds a response in it. */
+    public <T> T inTurn(Supplier<T> builder) throws InterruptedException {
+        enter();
+        try {
+            return builder.get();
+        } finally {
+            leave();
+        }
     }
 
     /** Waits for a turn, which the caller ends with {@link #leave}. */

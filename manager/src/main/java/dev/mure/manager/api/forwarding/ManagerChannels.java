@@ -6,7 +6,12 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -34,6 +39,9 @@ public final class ManagerChannels implements AutoCloseable {
     private final LongSupplier nanoTime;
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("manager-channel-", 0).factory());
+    /** Not the server's event loops, which a burst of clients can keep busy for seconds: every read needs the leader. */
+    private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1,
+            new DefaultThreadFactory("manager-channels", true), NioIoHandler.newFactory());
     private final Map<String, PooledChannel> pool = new HashMap<>();
     private boolean closed;
 
@@ -76,6 +84,8 @@ public final class ManagerChannels implements AutoCloseable {
     private ManagedChannel connect(String address) {
         return ManagerConnection.channelBuilder(address, tls)
                 .executor(executor)
+                .eventLoopGroup(eventLoop)
+                .channelType(NioSocketChannel.class)
                 .keepAliveTime(KEEPALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
@@ -106,5 +116,6 @@ public final class ManagerChannels implements AutoCloseable {
         pool.values().forEach(pooled -> pooled.channel.shutdownNow());
         pool.clear();
         executor.shutdown();
+        var _ = eventLoop.shutdownGracefully();
     }
 }

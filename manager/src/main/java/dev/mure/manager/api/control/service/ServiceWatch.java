@@ -5,6 +5,7 @@ import com.google.common.collect.Interners;
 import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Freshness;
 import dev.mure.manager.api.control.overview.ServiceSummaries;
@@ -109,7 +110,9 @@ final class ServiceWatch {
         wake();
     }
 
-    void run(AppliedState applied, Quorum quorum) throws RejectedException, StatusException, InterruptedException {
+    /** @param builds shared by all watches, which one change of a large service wakes at once */
+    void run(AppliedState applied, Quorum quorum, BuildQueue builds)
+            throws RejectedException, StatusException, InterruptedException {
         Optional<ServiceProgress> lastSent = Optional.empty();
         while (!cancelled) {
             if (stopped) {
@@ -131,12 +134,11 @@ final class ServiceWatch {
                     return;
                 }
                 long now = applied.nowMillis();
-                ServiceProgress progress = progress(state, service.get(), now);
-                if (freshness.stale()) {
-                    progress = freshness.stamp(progress, state, now);
-                }
+                ServiceProgress built = builds.inTurn(() -> progress(state, service.get(), now));
+                ServiceProgress progress = freshness.stale() ? freshness.stamp(built, state, now) : built;
                 if (incremental) {
-                    ServiceProgress snapshot = ProgressChanges.snapshot(progress, state, service.get(), now);
+                    ServiceProgress snapshot =
+                            builds.inTurn(() -> ProgressChanges.snapshot(progress, state, service.get(), now));
                     send(freshness.stamp(lastSent.map(previous -> ProgressChanges.between(previous, snapshot))
                             .orElse(snapshot), state, now));
                     lastSent = Optional.of(snapshot);

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Statuses;
@@ -40,6 +41,7 @@ public final class ServiceWatches implements AutoCloseable {
     private final Quorum quorum;
     private final int maxWatches;
     private final Set<ServiceWatch> watches = ConcurrentHashMap.newKeySet();
+    private final BuildQueue builds = new BuildQueue();
     private final AtomicInteger count = new AtomicInteger();
     private final AppliedState.ChangeSubscription changes;
     private volatile boolean closed;
@@ -99,7 +101,7 @@ public final class ServiceWatches implements AutoCloseable {
             if (closed) {
                 watch.stop();
             }
-            watch.run(state, quorum);
+            watch.run(state, quorum, builds);
         } catch (RejectedException e) {
             watch.fail(Statuses.of(e));
         } catch (TimeoutException e) {

@@ -253,6 +253,21 @@ disk_full() {
     await_health 3
 }
 
+the_state_is_too_large() {
+    local SIZE
+    on 1 'mure swarm update --state-quota 1MiB
+        for name in one two; do head -c 600000 /dev/zero | mure config create $name -; done'
+    await 1 'echo text | mure config create three -' 'has reached its quota'
+    SIZE=$(await 1 'mure explain' 'state-quota [0-9]+MiB' | sed -nE 's/.*state-quota ([0-9]+MiB).*/\1/p')
+    do_step 2 1
+    on 1 'echo text | mure config create three -; mure config rm one two three; mure swarm update --state-quota 256MiB'
+    on 3 'echo MURE_JAVA_OPTS=-Xmx1536m >>/etc/mure/manager.env'
+    do_step 3 3
+    await 3 'tr "\0" " " <"/proc/$(systemctl show -P MainPID mure-manager)/cmdline"' '-Xmx1536m'
+    on 3 'sed -i /Xmx1536m/d /etc/mure/manager.env'
+    await_health 3
+}
+
 a_node_missed_a_new_root_certificate() {
     local ADDRESS=10.77.0.1 ROLE TOKEN id
     id=$(on 3 'cat /var/lib/mure/node')

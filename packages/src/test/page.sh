@@ -20,7 +20,7 @@ script_of() {
     local text word
     text=$(commands | sed -n "s/^${section:-$part} $1 //p")
     [ -n "$text" ] || fail "step $1 of ${section:-$part} has no commands"
-    for word in ADDRESS BACKUP BUCKET KEY_FILE NAME NODE PASSPHRASE_FILE PASSWORD_FILE PORT ROLE SERVICE SNAPSHOT STACK TOKEN URL VOLUME; do
+    for word in ADDRESS BACKUP BUCKET KEY_FILE NAME NODE PASSPHRASE_FILE PASSWORD_FILE PORT ROLE SERVICE SIZE SNAPSHOT STACK TOKEN URL VOLUME; do
         ! grep -qw "$word" <<<"$text" || text=$(sed "s|\\b$word\\b|${!word:?}|g" <<<"$text")
     done
     echo "${section:-$part} $1" >>"$work/typed"

@@ -201,7 +201,7 @@ class LargestObjectsIT {
             mure("service", "rollback", "--detach", "--to", "7", service);
         }
         mure("stack", "rollback", "--to", "1", "shop");
-        mure("stack", "rollback", "--to", "1", "idle");
+        mure("stack", "rollback", "idle"); // Its history has no room for the settings of older deployments.
         awaitImage("redis:3.0.6");
         for (String service : SERVICES) {
             assertThat(client.service(service).getSpec().getTask().getContainer().getStopGracePeriod().getSeconds())

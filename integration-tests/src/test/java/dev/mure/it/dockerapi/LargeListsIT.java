@@ -188,10 +188,7 @@ class LargeListsIT {
                 ControlGrpc.getListFilesMethod(), SIXTEEN_CONFIGS);
         stalled.call(cluster.certificate(), GRPC_CONNECTIONS / 2 - 1, CALLS_PER_CONNECTION,
                 ControlGrpc.getListTasksMethod(), ListTasksRequest.getDefaultInstance());
-        // A known fault, listed in docs/developers/limits.md: this case does not show that reads succeed meanwhile.
-        Awaitility.await("the follower has worked off the burst").atMost(Duration.ofMinutes(5))
-                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("did not confirm the read"))
-                .untilAsserted(this::assertThatOthersAreServed);
+        assertThatOthersAreServed();
     }
 
     @Test

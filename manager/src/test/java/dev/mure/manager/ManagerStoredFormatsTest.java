@@ -509,6 +509,15 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsThatAServiceSharesItsVolumes() throws Exception {
+        try (InputStream service = resource("share-volumes.service");
+                InputStream revision = resource("sharing.revision")) {
+            assertThat(Service.parseFrom(service).getShareVolumes()).isTrue();
+            assertThat(Revision.parseFrom(revision).getReplicasShareData()).isTrue();
+        }
+    }
+
+    @Test
     void readsASingleFileAndAnExcludedCopy() throws Exception {
         try (InputStream path = resource("file.path"); InputStream volume = resource("excluded.volume-data")) {
             assertThat(PathCopy.parseFrom(path).getFile()).isTrue();

@@ -66,6 +66,7 @@ public final class SpecValidation {
                 .fail(unknown + " is not known to this manager: install the same version as the client"));
         checkName(spec.getName(), problems.field("name", "name"));
         problems.field("labels", "labels").checkLabels(spec.getLabelsList());
+        ShareVolumes.check(spec, problems);
         checkMode(spec, problems);
         if (spec.hasSchedule()) {
             checkSchedule(spec, problems);

@@ -78,8 +78,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      *
      * <p>A task that was deleted while it used capacity on a node counts as changed too, and so do the other tasks in a
      * deleted task's slot, which may have been waiting for the deletion. So do tasks whose service got a new registry
-     * login, and gated tasks that may have been waiting for a removed service or a move. A change of the cluster's settings
-     * affects everything.
+     * login, and gated tasks that may have been waiting for a removed service or a move. A service whose exclusive mounts
+     * may have changed counts with the tasks of its unsteady slots. A change of the cluster's settings affects everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
         if (delta.restored() || delta.cluster()) {
@@ -99,6 +99,12 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
         blockedByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         blockedByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
+        for (String id : ExclusivityChanges.serviceIds(before, delta, after)) {
+            services.add(id);
+            // The task of a steady slot runs where it is, whichever mounts are exclusive.
+            after.tasksOfSlots(id, after.slotIndex(id).unsteady()).stream().filter(TaskStates::isDesired)
+                    .forEach(task -> tasks.add(task.getId()));
+        }
         SortedSet<String> nodes = nodesOfMoves(delta, after);
         if (!nodes.isEmpty()) {
             after.unassignedTasks().forEach(task -> tasks.add(task.getId()));

@@ -72,6 +72,7 @@ class ExtensionTableTest {
                     - 2
                     - 50%
                   volume-elsewhere: true
+                  share-volumes: false
                   restart-max-delay: 1m0s
               report:
                 image: report

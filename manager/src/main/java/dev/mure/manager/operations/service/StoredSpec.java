@@ -30,6 +30,7 @@ final class StoredSpec {
                 .setUpdate(spec.getUpdate())
                 .setRollback(spec.getRollback())
                 .clearMaxUnavailable()
+                .clearShareVolumes()
                 .clearSchedule()
                 .clearEndpoint();
         if (spec.hasSchedule()) {
@@ -37,6 +38,9 @@ final class StoredSpec {
         }
         if (spec.hasMaxUnavailable()) {
             service.setMaxUnavailable(spec.getMaxUnavailable());
+        }
+        if (spec.hasShareVolumes()) {
+            service.setShareVolumes(spec.getShareVolumes());
         }
         if (spec.hasEndpoint()) {
             service.setEndpoint(spec.getEndpoint());
@@ -65,6 +69,9 @@ final class StoredSpec {
                 .setRollback(service.getRollback());
         if (service.hasMaxUnavailable()) {
             spec.setMaxUnavailable(service.getMaxUnavailable());
+        }
+        if (service.hasShareVolumes()) {
+            spec.setShareVolumes(service.getShareVolumes());
         }
         if (service.hasEndpoint()) {
             spec.setEndpoint(service.getEndpoint());

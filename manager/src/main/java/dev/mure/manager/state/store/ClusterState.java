@@ -182,6 +182,11 @@ public final class ClusterState {
         return revisions.of(serviceId).values();
     }
 
+    /** Returns the services that have a mount with exactly this source in any retained revision, ordered by id. */
+    public List<Service> servicesMounting(String source) {
+        return revisions.servicesBySource().get(source).stream().flatMap(id -> service(id).stream()).toList();
+    }
+
     public Optional<Rollout> rollout(String serviceId) {
         return Optional.ofNullable(rollouts.get(serviceId));
     }

@@ -114,6 +114,12 @@ public final class LocalVolumes {
                 && driver.getOptionsList().stream().noneMatch(LocalVolumes::isNonLocalType);
     }
 
+    /** True for a volume whose content ends with the last container that mounts it. */
+    static boolean isInMemory(Mount mount) {
+        return mount.getVolumeOptions().getDriverConfig().getOptionsList().stream().anyMatch(
+                option -> option.getKey().equals("type") && List.of("tmpfs", "ramfs").contains(option.getValue()));
+    }
+
     private static boolean isNonLocalType(Label option) {
         return option.getKey().equals("type")
                 && NON_LOCAL_FILE_SYSTEMS.contains(option.getValue().toLowerCase(Locale.ROOT));

@@ -38,11 +38,19 @@ public record VolumeClient(Service service, Revision revision) {
         return of(state, ServiceVersion.newBuilder().setSpec(spec).build());
     }
 
-    private static VolumeClient of(ClusterState state, ServiceVersion version) {
+    /** Also takes the details of the image from the version. */
+    public static VolumeClient of(ClusterState state, ServiceVersion version) {
         ServiceSpec spec = version.getSpec();
         Service.Builder service = state.serviceByName(spec.getName()).map(Service::toBuilder)
                 .orElseGet(() -> Service.newBuilder().setId("new/" + spec.getName()).setName(spec.getName()))
-                .clearLabels().addAllLabels(spec.getLabelsList()).setEndpoint(spec.getEndpoint());
+                .clearLabels().addAllLabels(spec.getLabelsList()).setEndpoint(spec.getEndpoint())
+                .clearShareVolumes();
+        if (spec.hasShareVolumes()) {
+            service.setShareVolumes(spec.getShareVolumes());
+        }
+        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
+            service.setJob(service.getJob());
+        }
         if (spec.hasGlobal() || spec.hasGlobalJob()) {
             service.setGlobal(GlobalMode.getDefaultInstance());
         } else if (spec.getReplicated().hasReplicas()) {

@@ -2,6 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.service.ServiceLogins;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -10,6 +11,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -78,8 +80,9 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      *
      * <p>A task that was deleted while it used capacity on a node counts as changed too, and so do the other tasks in a
      * deleted task's slot, which may have been waiting for the deletion. So do tasks whose service got a new registry
-     * login, and gated tasks that may have been waiting for a removed service or a move. A service whose exclusive mounts
-     * may have changed counts with the tasks of its unsteady slots. A change of the cluster's settings affects everything.
+     * login or new {@link TaskPolicies}, and gated tasks that may have been waiting for a removed service or a move. A
+     * service whose exclusive mounts may have changed counts with the tasks of its unsteady slots. A change of the
+     * cluster's settings affects everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
         if (delta.restored() || delta.cluster()) {
@@ -97,6 +100,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
             });
         }
         ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
+        delta.services().stream().filter(id -> policiesChanged(before, after, id))
+                .forEach(id -> after.tasksOfService(id).forEach(task -> tasks.add(task.getId())));
         blockedByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         blockedByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
         for (String id : ExclusivityChanges.serviceIds(before, delta, after)) {
@@ -196,6 +201,16 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
                 || after.revisionsOf(serviceId).size() < before.revisionsOf(serviceId).size()
                 || !platforms(after, serviceId).equals(platforms(before, serviceId))
                 || hasFailedRequests(after, serviceId) != hasFailedRequests(before, serviceId);
+    }
+
+    private static boolean policiesChanged(ClusterState before, ClusterState after, String serviceId) {
+        for (Revision revision : before.revisionsOf(serviceId)) {
+            if (after.revision(serviceId, revision.getNumber())
+                    .filter(changed -> !TaskPolicies.hasPolicies(changed.getTask(), revision.getTask())).isPresent()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A revision that no longer fails its requests may become stable. */

@@ -38,7 +38,8 @@ public final class TaskPolicies {
                 .toList();
     }
 
-    private static boolean hasPolicies(TaskSpec task, TaskSpec policies) {
+    /** True if a task spec has the same policies as another. */
+    public static boolean hasPolicies(TaskSpec task, TaskSpec policies) {
         return task.getRestart().equals(policies.getRestart())
                 && task.getContainer().getStopGracePeriod().equals(policies.getContainer().getStopGracePeriod());
     }

@@ -12,6 +12,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.RestartPolicy.Condition;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.function.UnaryOperator;
@@ -234,6 +235,24 @@ class RestartPlannerTest {
         web.nodeUp("n2");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEqualTo(web.oldest(1).getId());
         assertThat(web.settle().slot(1)).isEqualTo("db:1 shutdown/shutdown, db:2 running/running");
+    }
+
+    @Test
+    void aLostTaskWithDataIsReplacedOnceItsPolicyAllowsRestarts() {
+        Scenario web = pinnedWithBindMount();
+        changeRestartCondition(web, Condition.NONE).nodeDown("n2");
+        assertThat(web.slot(1)).isEqualTo("db:1 running/running");
+        changeRestartCondition(web, Condition.ANY);
+        assertThat(web.slot(1)).isEqualTo("db:1 running/running, db:1 ready/pending");
+    }
+
+    /** A policy changes in place, without a new revision. */
+    private static Scenario changeRestartCondition(Scenario web, Condition condition) {
+        return web.commit(web.state().revisionsOf(web.service().getId()).stream().map(revision -> {
+            Revision.Builder changed = revision.toBuilder();
+            changed.getTaskBuilder().getRestartBuilder().setCondition(condition);
+            return Mutation.newBuilder().setPutRevision(changed);
+        }).toArray(Mutation.Builder[]::new));
     }
 
     @Test

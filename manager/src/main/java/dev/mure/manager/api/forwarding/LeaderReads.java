@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.raft.ReadRounds;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.v1.GetReadIndexRequest;
@@ -16,7 +17,10 @@ import io.grpc.StatusException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves linearizable reads from this manager's own state, after the leader has confirmed the index that must be
@@ -39,6 +43,9 @@ public final class LeaderReads implements ClusterReads {
     private final AppliedState state;
     private final Quorum quorum;
     private final Duration leaderTimeout;
+    /** The rounds of the current leader, so that no read waits behind a call to a silent former one. */
+    private @Nullable ReadRounds rounds;
+    private int roundsGeneration;
 
     /**
      * Creates the reads of one manager.
@@ -66,7 +73,9 @@ public final class LeaderReads implements ClusterReads {
             int generation = leaderChanges.generation();
             String reason;
             try {
-                long index = confirmReadIndex(deadline.remaining(ATTEMPT_TIMEOUT));
+                long index = decisions.isLeader()
+                        ? readIndex.confirm(deadline.remaining(ATTEMPT_TIMEOUT))
+                        : awaitLeader(deadline.remaining());
                 return state.awaitLog(index, deadline.remaining());
             } catch (NotLeadingException | TimeoutException e) {
                 reason = e.getMessage();
@@ -99,12 +108,31 @@ public final class LeaderReads implements ClusterReads {
         return quorum.leaderlessSince();
     }
 
-    private long confirmReadIndex(Duration timeout) throws NotLeadingException, TimeoutException, InterruptedException {
-        if (decisions.isLeader()) {
-            return readIndex.confirm(timeout);
+    /** Reads share their calls to the leader, because thousands of calls would time out behind each other. */
+    private long awaitLeader(Duration timeout) throws NotLeadingException, TimeoutException, InterruptedException {
+        try {
+            return currentRounds().join().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof NotLeadingException notLeading
+                    ? notLeading
+                    : new NotLeadingException("the leader could not be asked: " + e.getCause());
+        } catch (TimeoutException e) {
+            throw new TimeoutException("the leader did not confirm the read in time");
         }
+    }
+
+    private synchronized ReadRounds currentRounds() {
+        int generation = leaderChanges.generation();
+        if (rounds == null || roundsGeneration != generation) {
+            rounds = new ReadRounds("read-index", this::askLeader);
+            roundsGeneration = generation;
+        }
+        return rounds;
+    }
+
+    private long askLeader() throws NotLeadingException, InterruptedException {
         return switch (leader.call(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
-                timeout)) {
+                ATTEMPT_TIMEOUT)) {
             case LeaderClient.Outcome.Succeeded<GetReadIndexResponse>(GetReadIndexResponse response) ->
                     response.getIndex();
             case LeaderClient.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->

@@ -11,12 +11,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +35,7 @@ public final class ReadBarrier {
     private final LongSupplier commitIndex;
     private final TermProbe probe;
     private final Duration roundTimeout;
-    private final ReentrantLock lock = new ReentrantLock();
-    private @Nullable CompletableFuture<Long> nextRound;
-    private boolean running;
+    private final ReadRounds rounds = new ReadRounds("raft-read-barrier", this::confirm);
 
     /**
      * Creates a barrier.
@@ -67,53 +63,13 @@ public final class ReadBarrier {
             throw new NotLeaderException("this manager is not the leader");
         }
         try {
-            return joinRound().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return rounds.join().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof NotLeaderException notLeader
                     ? notLeader
                     : new NotLeaderException("leadership is in doubt: " + e);
         } catch (TimeoutException e) {
             throw new TimeoutException("no majority of the managers confirmed the leader within " + timeout);
-        }
-    }
-
-    private CompletableFuture<Long> joinRound() {
-        lock.lock();
-        try {
-            CompletableFuture<Long> round = nextRound;
-            if (round == null) {
-                round = new CompletableFuture<>();
-                nextRound = round;
-            }
-            if (!running) {
-                running = true;
-                Thread.ofVirtual().name("raft-read-barrier").start(this::runRounds);
-            }
-            return round;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private void runRounds() {
-        for (Optional<CompletableFuture<Long>> round = takeRound(); round.isPresent(); round = takeRound()) {
-            try {
-                round.get().complete(confirm());
-            } catch (NotLeaderException | InterruptedException | RuntimeException e) {
-                round.get().completeExceptionally(e);
-            }
-        }
-    }
-
-    private Optional<CompletableFuture<Long>> takeRound() {
-        lock.lock();
-        try {
-            Optional<CompletableFuture<Long>> round = Optional.ofNullable(nextRound);
-            nextRound = null;
-            running = round.isPresent();
-            return round;
-        } finally {
-            lock.unlock();
         }
     }
 

@@ -38,7 +38,7 @@
     </delete>
     <copy todir="${dist}">
       <fileset dir="${basedir}/src/main/dist" />
-      <fileset dir="${basedir}/.." includes="LICENSE,README.md,CONTRIBUTING.md,SECURITY.md,docs/**" />
+      <fileset dir="${basedir}/.." includes="LICENSE,README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,docs/**" />
     </copy>
     <chmod file="${dist}/bin/mure" perm="755" />
     <lib name="manager" jar="${basedir}/../manager/target/mure-manager-${project.version}.jar" />

@@ -41,7 +41,7 @@ class DocsTest {
 
     static List<Path> pages() {
         return Stream.concat(
-                Stream.of(README, README.resolveSibling("CONTRIBUTING.md"), README.resolveSibling("SECURITY.md")),
+                Stream.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md").map(README::resolveSibling),
                 markdownFilesIn(DOCS).stream()).toList();
     }
 

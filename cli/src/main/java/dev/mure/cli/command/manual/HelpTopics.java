@@ -8,6 +8,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -38,8 +39,9 @@ final class HelpTopics {
     private void scan(Path docs) {
         Stream.of(docs, docs.resolve("reference/details")).filter(Files::isDirectory).forEach(this::addAll);
         pages.remove(INDEX);
-        REFERENCE_TOPICS.stream().map(name -> docs.resolve("reference").resolve(name + EXTENSION)).filter(Files::exists)
-                .forEach(file -> pages.put(nameOf(file), file));
+        Stream.concat(REFERENCE_TOPICS.stream().map(name -> docs.resolve("reference").resolve(name + EXTENSION)),
+                Stream.of(docs.resolveSibling("CHANGELOG.md"))).filter(Files::exists)
+                .forEach(file -> pages.put(topicOf(file), file));
     }
 
     private void addAll(Path directory) {
@@ -82,7 +84,11 @@ final class HelpTopics {
                 .resolveSibling(anchor < 0 ? link : link.substring(0, anchor)).normalize();
         boolean isCommandPage =
                 file.endsWith("reference/" + nameOf(file) + EXTENSION) && !nameOf(file).equals(INDEX);
-        return pages.containsValue(file) || isCommandPage ? "mure help " + nameOf(file) : file.toString();
+        return pages.containsValue(file) || isCommandPage ? "mure help " + topicOf(file) : file.toString();
+    }
+
+    private static String topicOf(Path file) {
+        return nameOf(file).toLowerCase(Locale.ROOT);
     }
 
     private static String nameOf(Path file) {

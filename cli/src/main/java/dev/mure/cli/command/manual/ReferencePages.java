@@ -82,7 +82,7 @@ final class ReferencePages {
 
                 Exact rules, limits and corner cases: [services](details/service-details.md), [rolling updates](details/rollout-details.md), [stacks](details/stack-details.md), [compose keys](details/compose-keys.md),
                 [placement](details/placement-details.md), [jobs](details/job-details.md), [logs](details/log-details.md), [volumes](details/volume-details.md), [backups](details/backup-details.md), [images](details/image-details.md), [domains](details/domain-details.md), [ports and networks](details/network-details.md),
-                [Docker's API](details/docker-differences.md), [Mure's API](details/api-details.md), [metrics](details/metric-names.md), [the lab](details/lab-details.md), [upgrades](details/upgrade-notes.md).
+                [Docker's API](details/docker-differences.md), [Mure's API](details/api-details.md), [metrics](details/metric-names.md), [the lab](details/lab-details.md), [upgrades](../../CHANGELOG.md).
 
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as
                 `--flag=false`. Defaults are those of a new object: an `update` changes only the settings that you specify.

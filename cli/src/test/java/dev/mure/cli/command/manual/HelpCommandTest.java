@@ -66,6 +66,8 @@ class HelpCommandTest {
         assertThat(topics.resolveLink("domains", "reference/details/domain-details.md#limits"))
                 .isEqualTo("mure help domain-details");
         assertThat(topics.resolveLink("domain-details", "../../domains.md")).isEqualTo("mure help domains");
+        assertThat(topics.resolveLink("operating", "../CHANGELOG.md")).isEqualTo("mure help changelog");
+        assertThat(topics.resolveLink("changelog", "docs/install.md#versions")).isEqualTo("mure help install");
         assertThat(topics.resolveLink("files", "../install.md")).isEqualTo("mure help install");
         assertThat(topics.resolveLink("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
     }

@@ -3,6 +3,7 @@ package dev.mure.compose;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import dev.mure.spec.HealthChecks;
+import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ConfigReference;
@@ -33,7 +34,7 @@ final class MinimalSpec {
 
     static ServiceSpec of(ServiceSpec full) {
         // A probe gets its port, because an empty message would be dropped.
-        ServiceSpec spec = DomainLabels.unapply(HealthChecks.withProbePort(DomainLabels.apply(full)));
+        ServiceSpec spec = VolumeElsewhereLabel.unapply(DomainLabels.unapply(HealthChecks.withProbePort(DomainLabels.apply(full))));
         ServiceSpec.Builder sorted = spec.toBuilder();
         sorted.getEndpointBuilder().clearDomains()
                 .addAllDomains(DomainDefaults.complete(spec.getEndpoint().getDomainsList()).stream()

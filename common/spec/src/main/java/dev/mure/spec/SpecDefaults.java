@@ -53,7 +53,7 @@ public final class SpecDefaults {
     private SpecDefaults() {}
 
     public static ServiceSpec complete(ServiceSpec sent) {
-        ServiceSpec spec = HealthChecks.withProbePort(DomainLabels.apply(sent));
+        ServiceSpec spec = HealthChecks.withProbePort(VolumeElsewhereLabel.apply(DomainLabels.apply(sent)));
         ServiceSpec.Builder builder = spec.toBuilder();
         List<Label> labels = sortByKey(spec.getLabelsList());
         builder.clearLabels().addAllLabels(labels);

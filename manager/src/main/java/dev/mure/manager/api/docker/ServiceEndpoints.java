@@ -11,6 +11,7 @@ import dev.mure.features.Feature;
 import dev.mure.manager.operations.stack.DefaultNetwork;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.PortScopeLabels;
+import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
@@ -181,7 +182,7 @@ final class ServiceEndpoints {
         }
         SpecReader.Result parsed = SpecReader.readService(request.fields().json());
         ServiceView service = find(request);
-        ServiceSpec stored = DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec()));
+        ServiceSpec stored = VolumeElsewhereLabel.unapply(DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec())));
         DefaultNetwork missing = missingNetwork(request, parsed.spec());
         ServiceSpec spec = RoundTrip.fromDocker(stored, RoundTrip.toDocker(stored, service.getDesiredTasks()),
                 missing.removeFrom(parsed.spec()));

@@ -138,6 +138,20 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
+    void aLabelSetsAndRemovesVolumeElsewhere() throws IOException {
+        String labelled = MINIMAL.replace("{}", "{\"mure.volume-elsewhere\":\"true\"}");
+        post("/services/create", labelled);
+        assertThat(inspect().get("Spec")).isEqualTo(json(labelled));
+        assertThat(view().getSpec().getTask().getPlacement().getVolumesElsewhere()).isTrue();
+
+        update(labelled);
+        assertThat(view().getRevision()).isEqualTo(1);
+
+        update(MINIMAL);
+        assertThat(view().getSpec().getTask().getPlacement().getVolumesElsewhere()).isFalse();
+    }
+
+    @Test
     void aRollbackKeepsAnAllowListAndAnUpdateThatRemovesItWarns() throws IOException {
         String open = MINIMAL.replace("{}", "{\"mure.domain\":\"a.test:80,tls=off\"}");
         post("/services/create", open);

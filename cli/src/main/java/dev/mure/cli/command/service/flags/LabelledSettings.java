@@ -3,6 +3,7 @@ package dev.mure.cli.command.service.flags;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.ShellQuoting;
+import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.domain.DomainText;
@@ -10,7 +11,7 @@ import dev.mure.v1.Domain;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 
-/** Reconciles the flags of an update with the settings that come from {@link DomainLabels}. */
+/** Reconciles the flags of an update with the settings that come from labels. */
 final class LabelledSettings {
 
     private LabelledSettings() {}
@@ -27,7 +28,10 @@ final class LabelledSettings {
         if (flags.has("--update-canary-wait") && DomainLabels.canaryWait(edited).isPresent()) {
             throw setByLabel("--update-canary-wait: the value", DomainLabels.CANARY_WAIT);
         }
-        ServiceSpec.Builder spec = DomainLabels.apply(edited).toBuilder();
+        if (flags.has("--volume-elsewhere") && VolumeElsewhereLabel.isSet(edited)) {
+            throw setByLabel("--volume-elsewhere: the value", VolumeElsewhereLabel.KEY);
+        }
+        ServiceSpec.Builder spec = VolumeElsewhereLabel.apply(DomainLabels.apply(edited)).toBuilder();
         List<Domain> domains = DomainDefaults.complete(spec.getEndpoint().getDomainsList());
         spec.getEndpointBuilder().clearDomains().addAllDomains(domains);
         return spec;

@@ -13,6 +13,7 @@ import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.features.ProtoTime;
 import dev.mure.spec.SharedMemory;
+import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.ContainerSpec;
@@ -236,7 +237,7 @@ public final class SpecFlags {
 
     /** Builds the new spec for {@code update}. */
     public static ServiceSpec forUpdate(Flags flags, ServiceSpec current, CliEnvironment environment) {
-        ServiceSpec.Builder spec = DomainLabels.unapply(current).toBuilder();
+        ServiceSpec.Builder spec = VolumeElsewhereLabel.unapply(DomainLabels.unapply(current)).toBuilder();
         apply(flags, spec);
         SpecTable.LISTS.forEach(list -> list.apply(flags, spec, environment));
         TaskSpec.Builder task = spec.getTaskBuilder();

@@ -259,7 +259,7 @@ final class Agent {
                 dockerProxy.ifPresent(
                         proxy -> proxy.start(nodeId, nodeName, ingress::tunnelAddress,
                                 () -> cluster.record().managers(),
-                                overlays));
+                                overlays, calls::findUsedVolumes));
                 try {
                     runUntilLeft(session, leaver, networks, pushedImages, savedLogs, volumes);
                 } finally {

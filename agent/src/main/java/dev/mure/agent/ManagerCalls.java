@@ -3,13 +3,17 @@ package dev.mure.agent;
 import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.ManagerConnection;
+import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.FindUsedVolumesRequest;
 import dev.mure.v1.Handover;
 import dev.mure.v1.LeaveClusterRequest;
 import dev.mure.v1.LeaveClusterResponse;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +31,8 @@ final class ManagerCalls {
     interface Call<R> {
         R invoke(Channel channel) throws IOException;
     }
+
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
     private final SslContext tls;
     private final Supplier<List<String>> managers;
@@ -57,6 +63,21 @@ final class ManagerCalls {
                 return LeaveCall.send(tls, manager, request);
             } catch (IOException e) {
                 lastError = manager + " answers " + e.getMessage();
+            }
+        }
+        throw new IOException(lastError);
+    }
+
+    /** Returns those of this node's volumes that services use. A manager that is down or older is skipped. */
+    List<String> findUsedVolumes(List<String> names) throws IOException {
+        FindUsedVolumesRequest request = FindUsedVolumesRequest.newBuilder().addAllNames(names).build();
+        String lastError = "no manager is known";
+        for (String manager : shuffled()) {
+            try {
+                return call(manager, channel -> DispatchGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(QUERY_TIMEOUT).findUsedVolumes(request).getNamesList());
+            } catch (StatusRuntimeException e) {
+                lastError = manager + ": " + e.getStatus().getCode();
             }
         }
         throw new IOException(lastError);

@@ -74,7 +74,7 @@ public final class DockerSocketProxy implements AutoCloseable {
      * @param managers the addresses of all known managers
      */
     public void start(String nodeId, String nodeName, Supplier<String> address, Supplier<List<String>> managers,
-            OverlayNetworks overlays) {
+            OverlayNetworks overlays, UsedVolumeLookup usedVolumes) {
         LocalNode node = new LocalNode(dataDir, nodeId, nodeName, address, managers);
         engine.ifPresent(this::copyPermissions);
         EpollServerDomainSocketChannel channel;
@@ -86,7 +86,8 @@ public final class DockerSocketProxy implements AutoCloseable {
         }
         channel.config().setAutoRead(false);
         channel.pipeline()
-                .addLast(new Acceptor(new Backends(loop, Backend.engine(loop, engine), node, overlays, timeouts)));
+                .addLast(new Acceptor(
+                        new Backends(loop, Backend.engine(loop, engine), node, overlays, usedVolumes, timeouts)));
         loop.register(channel).syncUninterruptibly();
         channel.config().setAutoRead(true);
         listener = Optional.of(channel);

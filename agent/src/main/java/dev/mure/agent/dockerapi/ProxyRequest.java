@@ -66,6 +66,11 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
                 .toList();
     }
 
+    /** Returns, for example, {@code 1.41}; empty if the path has no version. */
+    Optional<String> apiVersion() {
+        return Optional.of(versionPrefix()).filter(prefix -> !prefix.isEmpty()).map(prefix -> prefix.substring(2));
+    }
+
     Optional<String> query(String name) {
         return parameters().filter(parameter -> parameter.startsWith(name + "="))
                 .map(parameter -> decode(parameter.substring(name.length() + 1)))

@@ -74,6 +74,8 @@ final class RequestDispatcher implements AutoCloseable {
             case NETWORK_PRUNE -> client.respond(new NetworkPruner(backends.engine()).prune(request));
             case NETWORK_CONNECT -> client.respond(networks.connect(request));
             case NETWORK_DISCONNECT -> client.respond(networks.disconnect(request));
+            case VOLUME_PRUNE ->
+                    client.respond(new VolumePruner(backends.engine(), backends.usedVolumes()).prune(request));
         }
     }
 

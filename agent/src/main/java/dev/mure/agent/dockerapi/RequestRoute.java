@@ -15,7 +15,8 @@ enum RequestRoute {
     MEMBERSHIP,
     PING, VERSION, INFO, EVENTS,
     CONTAINER_CREATE, CONTAINER_LIST, CONTAINER_INSPECT,
-    NETWORK_LIST, NETWORK_INSPECT, NETWORK_CREATE, NETWORK_REMOVE, NETWORK_PRUNE, NETWORK_CONNECT, NETWORK_DISCONNECT;
+    NETWORK_LIST, NETWORK_INSPECT, NETWORK_CREATE, NETWORK_REMOVE, NETWORK_PRUNE, NETWORK_CONNECT, NETWORK_DISCONNECT,
+    VOLUME_PRUNE;
 
     static RequestRoute of(ProxyRequest request) {
         List<String> path = request.segments();
@@ -36,6 +37,7 @@ enum RequestRoute {
                 case "GET networks", "GET networks/" -> NETWORK_LIST;
                 case "POST networks/create" -> NETWORK_CREATE;
                 case "POST networks/prune" -> NETWORK_PRUNE;
+                case "POST volumes/prune" -> VOLUME_PRUNE;
                 case "POST networks/*/connect" -> NETWORK_CONNECT;
                 case "POST networks/*/disconnect" -> NETWORK_DISCONNECT;
                 default -> path.size() == 2 && path.getFirst().equals("networks") ? networkRoute(method) : ENGINE;

@@ -12,6 +12,8 @@ public interface VolumeHost {
 
     /** The {@link #problem} until the engine has described itself. */
     String NOT_DESCRIBED = "its container engine has not answered yet";
+    /** The label of a mirror. It has the id of the mirror's node, because nodes may share an engine. */
+    String MIRROR_LABEL = "dev.mure.mirror.node";
 
     /**
      * A volume of the engine.

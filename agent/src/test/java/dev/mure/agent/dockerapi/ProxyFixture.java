@@ -24,6 +24,7 @@ final class ProxyFixture implements AutoCloseable {
     final DockerSocketProxy proxy;
     /** Names the bridge of network ID {@code bridge-of-ID}. */
     final OverlayNetworks overlays = new OverlayNetworks((id, _) -> "bridge-of-" + id);
+    volatile UsedVolumeLookup usedVolumes = _ -> List.of();
 
     private final Path directory;
     private final List<StubBackend> managers = new ArrayList<>();
@@ -33,7 +34,8 @@ final class ProxyFixture implements AutoCloseable {
         engine = new StubBackend(directory.resolve("engine.sock")).on("GET /networks", 200, "[]");
         proxy = new DockerSocketProxy(DockerSocket.open(directory, Map.of()),
                 Optional.of(directory.resolve("engine.sock")), directory, timeouts);
-        proxy.start("n1", "node-1", () -> "10.0.0.2:7373", () -> List.of("10.0.0.1:7370"), overlays);
+        proxy.start("n1", "node-1", () -> "10.0.0.2:7373", () -> List.of("10.0.0.1:7370"), overlays,
+                names -> usedVolumes.findUsed(names));
     }
 
     StubBackend manager() throws IOException {

@@ -34,7 +34,8 @@ final class MinimalSpec {
 
     static ServiceSpec of(ServiceSpec full) {
         // A probe gets its port, because an empty message would be dropped.
-        ServiceSpec spec = VolumeElsewhereLabel.unapply(DomainLabels.unapply(HealthChecks.withProbePort(DomainLabels.apply(full))));
+        ServiceSpec spec = VolumeElsewhereLabel
+                .unapply(DomainLabels.unapply(HealthChecks.withProbePort(DomainLabels.apply(full))));
         ServiceSpec.Builder sorted = spec.toBuilder();
         sorted.getEndpointBuilder().clearDomains()
                 .addAllDomains(DomainDefaults.complete(spec.getEndpoint().getDomainsList()).stream()

@@ -67,6 +67,7 @@ public final class SpecValidation {
         checkName(spec.getName(), problems.field("name", "name"));
         problems.field("labels", "labels").checkLabels(spec.getLabelsList());
         ShareVolumes.check(spec, problems);
+        VolumeElsewhereLabel.check(spec, problems);
         checkMode(spec, problems);
         if (spec.hasSchedule()) {
             checkSchedule(spec, problems);

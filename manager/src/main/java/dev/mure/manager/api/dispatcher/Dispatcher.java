@@ -100,7 +100,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     /** Returns the service to register with the gRPC server. */
     public DispatchService service(DispatchService.StreamAcceptor streams, DispatchService.BlobSupplier blobs) {
-        return new DispatchService(this, streams, blobs);
+        return new DispatchService(this, applied::current, streams, blobs);
     }
 
     /** Returns the number of agents that have a session on this manager. */

@@ -182,7 +182,8 @@ final class ServiceEndpoints {
         }
         SpecReader.Result parsed = SpecReader.readService(request.fields().json());
         ServiceView service = find(request);
-        ServiceSpec stored = VolumeElsewhereLabel.unapply(DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec())));
+        ServiceSpec stored =
+                VolumeElsewhereLabel.unapply(DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec())));
         DefaultNetwork missing = missingNetwork(request, parsed.spec());
         ServiceSpec spec = RoundTrip.fromDocker(stored, RoundTrip.toDocker(stored, service.getDesiredTasks()),
                 missing.removeFrom(parsed.spec()));

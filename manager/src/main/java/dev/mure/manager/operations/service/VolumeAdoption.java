@@ -103,7 +103,7 @@ public final class VolumeAdoption {
         Map<String, List<Use>> uses = new TreeMap<>();
         for (ServiceSpec spec : specs) {
             VolumeClient client = VolumeClient.of(state, spec);
-            if (spec.getTask().getPlacement().getVolumesElsewhere() || ImportPhases.isInProgress(client.service())) {
+            if (client.task().getPlacement().getVolumesElsewhere() || ImportPhases.isInProgress(client.service())) {
                 continue;
             }
             for (Mount mount : client.localMounts(state)) {

@@ -4,6 +4,7 @@ import dev.mure.features.VolumeNames;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Mount;
@@ -40,7 +41,7 @@ public record VolumeClient(Service service, Revision revision) {
 
     /** Also takes the details of the image from the version. */
     public static VolumeClient of(ClusterState state, ServiceVersion version) {
-        ServiceSpec spec = version.getSpec();
+        ServiceSpec spec = VolumeElsewhereLabel.apply(version.getSpec());
         Service.Builder service = state.serviceByName(spec.getName()).map(Service::toBuilder)
                 .orElseGet(() -> Service.newBuilder().setId("new/" + spec.getName()).setName(spec.getName()))
                 .clearLabels().addAllLabels(spec.getLabelsList()).setEndpoint(spec.getEndpoint())

@@ -207,7 +207,9 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
                 ResticCatalog.Listing listing = components().backups().restic(list.getVolume(), list.getRepository())
                         .catalog().listWithSuccessors(timeout);
                 response.setSnapshotsListed(SnapshotsListed.newBuilder().addAllSnapshots(listing.snapshots())
-                        .setTimedOut(listing.failure().filter(e -> e.is(VolumeException.Kind.SLOW)).isPresent()));
+                        .setTimedOut(listing.failedWith(VolumeException.Kind.SLOW))
+                        .setWrongPassword(listing.failedWith(VolumeException.Kind.WRONG_PASSWORD))
+                        .setFailedSuccessor(listing.failedSuccessor()));
                 listing.failure().ifPresent(failure -> response.setError(failure.reason()));
             } else {
                 response.setTransferProgress(

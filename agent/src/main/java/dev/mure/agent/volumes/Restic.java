@@ -59,9 +59,7 @@ final class Restic {
      * @param snapshot has the time and the tags
      */
     String backUp(Path data, VolumeSnapshot snapshot) throws IOException, InterruptedException {
-        ResticResult unlocked = runner.unlock();
-        checks.require(
-                unlocked.lacksRepository() && !runner.repository.getMustExist() ? runner.runBriefly("init") : unlocked);
+        prepare();
         ToolProcess.Check space =
                 runner.isLocal() ? () -> runner.settings.requireSpace(runner.directory, 0) : ToolProcess.Check.NONE;
         space.run();
@@ -86,6 +84,20 @@ final class Restic {
         return id.toString();
     }
 
+    /** Creates the repository if it is new, and removes stale locks. Those that stay hinder only the pruning. */
+    private void prepare() throws IOException, InterruptedException {
+        ResticResult unlocked = runner.unlock();
+        if (!unlocked.lacksRepository()) {
+            if (unlocked.remainingLock().isEmpty()) {
+                checks.require(unlocked);
+            }
+        } else if (runner.repository.getMustExist()) {
+            checks.requirePresent();
+        } else {
+            checks.require(runner.runBriefly("init"));
+        }
+    }
+
     /** Deletes snapshots, and all data that no other needs. */
     void prune(List<VolumeSnapshot> expired) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(expired.isEmpty() ? List.of("prune") : List.of("forget", "--prune"));
@@ -97,16 +109,26 @@ final class Restic {
         }
         expired.forEach(snapshot -> arguments.add(snapshot.getId()));
         ResticResult result = runner.run(arguments);
-        if (result.mentions("already locked") && !runner.unlock().hasFailed()) {
-            // The lock may have been that of a backup which was stopped for lack of space.
-            result = runner.run(arguments);
+        if (result.mentions("already locked")) {
+            // The lock may be that of a backup which was stopped for lack of space.
+            ResticResult unlocked = runner.unlock();
+            if (unlocked.remainingLock().isPresent()) {
+                throw VolumeException.retryable("cannot delete a lock of repository " + runner.location + " ("
+                        + runner.hideSecrets(unlocked.remainingLock().get()) + "): allow deletions there");
+            }
+            result = unlocked.hasFailed() ? result : runner.run(arguments);
         }
         checks.require(result);
     }
 
     VolumeSnapshot find(String id) throws IOException, InterruptedException {
         try {
-            return find(catalog().list(), id);
+            ResticCatalog.Listing listing = catalog().listing();
+            if (listing.failure().isPresent()
+                    && listing.snapshots().stream().noneMatch(snapshot -> snapshot.getId().startsWith(id))) {
+                throw listing.failure().get();
+            }
+            return find(listing.snapshots(), id);
         } catch (VolumeException e) {
             if (!e.isRetryable() && runner.repository.getMustExist()) {
                 checks.checkStructure(); // Damage may be the reason.

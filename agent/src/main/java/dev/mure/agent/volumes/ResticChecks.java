@@ -62,9 +62,39 @@ final class ResticChecks {
         require(runner.run(arguments), options);
     }
 
-    /** Fails if the repository does not respond in time, has vanished, or has a damaged configuration. */
+    /** Fails if the repository does not respond in time, is missing, or has a damaged configuration. */
     private void open() throws IOException, InterruptedException {
-        require(runner.runBriefly("cat", "config", "--no-lock"));
+        require(readConfiguration(runner));
+    }
+
+    private static ResticResult readConfiguration(ResticRunner repository) throws IOException, InterruptedException {
+        return repository.runBriefly("cat", "config", "--no-lock");
+    }
+
+    /**
+     * Looks again for a repository that seemed to be missing. Restic cannot tell the 404 of a bucket from that of a
+     * proxy, so one in S3 has vanished only if it is still missing after the server has stored its successor.
+     */
+    void requirePresent() throws IOException, InterruptedException {
+        ResticResult opened = readConfiguration(runner);
+        if (opened.lacksRepository() && !runner.isLocal() && createSuccessor()) {
+            opened = readConfiguration(runner);
+            if (opened.lacksRepository()) {
+                throw vanished();
+            }
+        }
+        require(opened);
+    }
+
+    /** Returns false unless the successor exists afterwards. */
+    private boolean createSuccessor() throws IOException, InterruptedException {
+        ResticRunner successor = runner.successor(runner.number() + 1);
+        ResticResult opened = readConfiguration(successor);
+        return opened.lacksRepository() ? !successor.runBriefly("init").hasFailed() : opened.foundRepository();
+    }
+
+    private VolumeException vanished() {
+        return new VolumeException(VolumeException.Kind.DAMAGED, "repository " + runner.location + " has vanished");
     }
 
     /**
@@ -73,7 +103,10 @@ final class ResticChecks {
      */
     void require(ResticResult result, String... checkOptions) throws IOException, InterruptedException {
         if (result.lacksRepository() && runner.repository.getMustExist()) {
-            throw new VolumeException(VolumeException.Kind.DAMAGED, "repository " + runner.location + " has vanished");
+            throw runner.isLocal()
+                    ? vanished()
+                    : VolumeException.retryable(
+                            "repository " + runner.location + " was not found: check the bucket and its server");
         }
         // Restic has one message for a wrong password and for a lost key.
         if (result.mentions("no key found") && runner.isLocal() && hasLostItsKeys()) {

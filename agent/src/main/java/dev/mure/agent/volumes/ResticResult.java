@@ -27,6 +27,8 @@ record ResticResult(int exitCode, List<String> messages) {
     private static final Pattern FUTILE_RETRY = Pattern.compile("^(Stat|List|Load)\\(.*retrying.*(x509: |HTTPS client"
             + "|(?i:signature|access ?denied|access ?key))|^Load\\(<data/.*retrying.*" + MISSING
             + "|retrying.*no space left on device|" + UNREADABLE);
+    private static final Pattern OMISSION = Pattern.compile("could not load snapshot|^Ignoring \"");
+    private static final Pattern LOCK_STAYS = Pattern.compile("^Remove\\(<lock/|client\\.RemoveObject");
 
     /** Returns the text of a line of the standard error, which is JSON in some versions and commands. */
     static String decode(String line) {
@@ -48,6 +50,11 @@ record ResticResult(int exitCode, List<String> messages) {
         return FUTILE_RETRY.matcher(line).find();
     }
 
+    /** True if a line of {@code unlock} says that a lock could not be deleted. */
+    static boolean reportsRemainingLock(String line) {
+        return LOCK_STAYS.matcher(line).find();
+    }
+
     /** Returns the cause in a line, without restic's announcements. */
     static String cause(String line) {
         return line.replaceFirst("^.*(Fatal: |returned error, retrying after [^ ]+ )", "").strip();
@@ -60,6 +67,26 @@ record ResticResult(int exitCode, List<String> messages) {
 
     boolean lacksRepository() {
         return exitCode == EXIT_NO_REPOSITORY || (hasFailed() && find(NO_REPOSITORY).isPresent());
+    }
+
+    /** True if restic has got further than the repository's configuration. */
+    boolean foundRepository() {
+        return !hasFailed() || mentions("wrong password|^List\\(|<(key|snapshot)/");
+    }
+
+    /** Returns why {@code snapshots} has left some out. It exits with 0 nevertheless. */
+    Optional<String> omission() {
+        return find(OMISSION).map(line -> line.replaceFirst("^Ignoring \"\\w*\": ", ""));
+    }
+
+    /** True if {@code snapshots} has left one out that was deleted while it ran. */
+    boolean omitsDeletedSnapshot() {
+        return mentions("(" + OMISSION + ").*" + MISSING);
+    }
+
+    /** Returns why {@code unlock} could not delete a lock. */
+    Optional<String> remainingLock() {
+        return find(LOCK_STAYS).filter(_ -> hasFailed()).map(ResticResult::cause);
     }
 
     /** Returns the first sign of lost data. It may also come from a stale cache, or from a concurrent prune. */
@@ -78,7 +105,8 @@ record ResticResult(int exitCode, List<String> messages) {
     /** @param filter applies to restic's own words */
     VolumeException failure(String location, UnaryOperator<String> filter) {
         if (mentions("wrong password")) {
-            return VolumeException.permanent("wrong password for repository " + location);
+            return new VolumeException(VolumeException.Kind.WRONG_PASSWORD,
+                    "wrong password for repository " + location);
         }
         if (mentions("no space left on device")) {
             return new VolumeException(VolumeException.Kind.NO_SPACE,

@@ -21,6 +21,8 @@ final class ResticRunner {
     /** Stands for the host in every snapshot, so that a snapshot does not depend on the node that took it. */
     static final String HOST = "--host=mure";
 
+    private static final String UNLOCK = "unlock";
+
     private final String volume;
     final BackupRepository repository;
     final VolumeSettings settings;
@@ -79,7 +81,7 @@ final class ResticRunner {
 
     /** Removes the locks of killed processes, and shows whether the repository exists. */
     ResticResult unlock() throws IOException, InterruptedException {
-        return runBriefly("unlock");
+        return runBriefly(UNLOCK);
     }
 
     ResticResult runBriefly(String... arguments) throws IOException, InterruptedException {
@@ -111,7 +113,9 @@ final class ResticRunner {
                 check.run();
                 limit.run();
                 String line = Objects.requireNonNull(lastLine.get());
-                if (ResticResult.announcesFutileRetry(line)) {
+                // Other commands delete their lock after their work, and must live to report its success.
+                if (ResticResult.announcesFutileRetry(line)
+                        || (arguments.contains(UNLOCK) && ResticResult.reportsRemainingLock(line))) {
                     restic.kill();
                 } else if (deadline.filter(Deadline::isExpired).isPresent()) {
                     throw timedOut(timeout.orElseThrow(), ResticResult.cause(ResticResult.decode(line)));

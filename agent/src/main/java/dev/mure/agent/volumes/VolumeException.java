@@ -13,7 +13,7 @@ final class VolumeException extends IOException {
     private static final int MAX_CHARS = 400;
 
     enum Kind {
-        PERMANENT, RETRYABLE, NO_SPACE,
+        PERMANENT, RETRYABLE, NO_SPACE, WRONG_PASSWORD,
         /** Another restic has locked the repository. */
         LOCKED,
         /** The repository has neither responded nor given a reason. */

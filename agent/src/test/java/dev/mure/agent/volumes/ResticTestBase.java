@@ -58,9 +58,14 @@ abstract class ResticTestBase extends VolumeTestBase {
 
     /** Starts a restic that holds a lock. */
     Process holdLock(Path repository) throws Exception {
+        return holdLock(repository, LOCAL.getPassword());
+    }
+
+    Process holdLock(Path repository, String password) throws Exception {
+        Files.createDirectories(repository.resolve("locks"));
         ProcessBuilder builder =
                 new ProcessBuilder("restic", "--no-cache", "-r", repository.toString(), "backup", "--stdin");
-        builder.environment().put("RESTIC_PASSWORD", LOCAL.getPassword());
+        builder.environment().put("RESTIC_PASSWORD", password);
         Process restic = builder.start();
         processes.add(restic);
         await().atMost(TIMEOUT).until(() -> sh(repository, "ls locks").matches("[0-9a-f]{64}\n"));

@@ -5,6 +5,7 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.storage.backups.BackupLocations;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.BackupPolicies;
@@ -75,9 +76,9 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
         String missing =
                 "found no " + (prefix.isEmpty() ? "backup" : "snapshot " + ObjectLookup.formatReference(prefix))
                         + " of volume " + volume;
-        if (!unreadable().isEmpty()) {
+        if (!unreadable(repositories).isEmpty()) {
             return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    missing + ": " + String.join("; ", unreadable()));
+                    missing + ": " + String.join("; ", unreadable(repositories)));
         }
         String places = repositories.stream().map(repository -> BackupPolicies.describe(repository.getLocation()))
                 .collect(Collectors.joining(" or "));
@@ -92,8 +93,13 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
         Optional<BackupLocation> last =
                 BackupRecords.newest(repositories.stream().map(RepositorySnapshots::getLocation).toList());
         if (last.isEmpty() || foreign) {
-            requireContinuedSeries(copies.getFirst());
-            return copies.getFirst();
+            Copy newest = copies.getFirst();
+            requireNoneHidden(newest);
+            if (last.isPresent() && isOlder(newest, last.get().getNewest())) {
+                throw lastBackupUnreadable(last.get(), newest);
+            }
+            requireContinuedSeries(newest);
+            return newest;
         }
         VolumeSnapshot saved = last.get().getNewest();
         // A wrong clock may have dated an earlier snapshot in the future.
@@ -101,15 +107,39 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
         Copy best = copies.stream().filter(copy -> copy.snapshot.getSeries().equals(saved.getSeries())
                 && copy.snapshot.getTime().getSeconds() <= latest)
                 .findFirst().orElse(copies.getFirst());
-        if (best.snapshot.getSeries().equals(saved.getSeries())
-                && best.snapshot.getTime().getSeconds() >= saved.getTime().getSeconds()) {
-            return best;
+        if (!best.snapshot.getSeries().equals(saved.getSeries()) || isOlder(best, saved)) {
+            throw lastBackupUnreadable(last.get(), best);
         }
-        String reason = repositories.stream().filter(repository -> repository.getLocation().equals(last.get()))
+        if (last.get().getRun() == 0) {
+            requireNoneHidden(best); // The record has only the snapshot that was restored from another cluster.
+        }
+        return best;
+    }
+
+    private static boolean isOlder(Copy copy, VolumeSnapshot other) {
+        return copy.snapshot.getTime().getSeconds() < other.getTime().getSeconds();
+    }
+
+    /** Without a record of the last backup, whatever cannot be read may be newer, unless it has been succeeded. */
+    private void requireNoneHidden(Copy newest) throws RejectedException {
+        BackupLocation chosen = newest.repository.getLocation();
+        List<String> errors = unreadable(repositories.stream()
+                .filter(repository -> !BackupLocations.isSamePlace(repository.getLocation(), chosen)
+                        || repository.getLocation().getRepositoryNumber() >= chosen.getRepositoryNumber())
+                .toList());
+        if (!errors.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the newest backup of volume "
+                    + volume + " is unknown (" + String.join("; ", errors) + "): " + offer(newest));
+        }
+    }
+
+    private RejectedException lastBackupUnreadable(BackupLocation last, Copy best) {
+        String reason = repositories.stream().filter(repository -> repository.getLocation().equals(last))
                 .map(RepositorySnapshots::getError).filter(error -> !error.isEmpty()).findFirst()
                 .orElse("it is no longer there");
-        throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "cannot read the newest backup of"
-                + " volume " + volume + ", from " + time(saved) + ", at " + BackupPolicies.describe(last.get()) + " ("
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "cannot read the newest backup of"
+                + " volume " + volume + ", from " + time(last.getNewest()) + ", at " + BackupPolicies.describe(last)
+                + " ("
                 + reason + "): " + offer(best));
     }
 
@@ -163,7 +193,7 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
     }
 
     List<String> warnings(Copy chosen) {
-        List<String> warnings = new ArrayList<>(unreadable());
+        List<String> warnings = new ArrayList<>(unreadable(repositories));
         String snapshot = "snapshot " + BackupPolicies.shortId(chosen.snapshot.getId());
         if (chosen.repository.getLocation().hasDamage()) {
             warnings.add(snapshot + " is in a damaged repository: the restore fails if it needs what is lost");
@@ -193,7 +223,7 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
         return Instant.ofEpochSecond(snapshot.getTime().getSeconds());
     }
 
-    private List<String> unreadable() {
+    private static List<String> unreadable(List<RepositorySnapshots> repositories) {
         return repositories.stream().filter(repository -> !repository.getError().isEmpty())
                 .map(repository -> "cannot read the backups at " + BackupPolicies.describe(repository.getLocation())
                         + ": " + repository.getError())

@@ -127,6 +127,41 @@ class RestoreVolumeTest {
     }
 
     @Test
+    void aListingWithAGapNeedsAChoiceUnlessTheClusterKnowsItsLastBackup() throws Exception {
+        inS3.setError("a snapshot is unreadable");
+        onNode.getLocationBuilder().setRun(2);
+        assertThat(restore(data().setNewVolume("own")).getSnapshot().getId()).isEqualTo("aa2");
+
+        onNode.clear();
+        RestoreVolumeRequest.Builder from = data().setFrom(inS3.getLocation().getDestination());
+        String refusal = "the newest backup of volume data is unknown (cannot read the backups at https://s3.test/b: a"
+                + " snapshot is unreadable): --snapshot bb1 restores the one from 1970-01-01T00:01:40Z";
+        assertThatThrownBy(() -> restore(from)).hasMessage(refusal);
+        assertThatThrownBy(() -> restore(data())).hasMessage(refusal);
+        inS3.getLocationBuilder().setNewest(snapshot("bb1", 100));
+        assertThatThrownBy(() -> restore(data())).as("after a restore of that snapshot").hasMessage(refusal);
+        assertThat(restore(from.setSnapshot("bb1")).getSnapshot().getId()).isEqualTo("bb1");
+    }
+
+    @Test
+    void aGapInARepositoryThatHasASuccessorHidesNothingNewer() throws Exception {
+        onNode.clear().setReaderNodeId("n2").setLocation(inS3.getLocation().toBuilder().setRepositoryNumber(1))
+                .addSnapshots(snapshot("cc1", 300));
+        inS3.setError("a snapshot is unreadable");
+
+        assertThat(restore(data().setFrom(inS3.getLocation().getDestination())).getSnapshot().getId()).isEqualTo("cc1");
+    }
+
+    @Test
+    void namingTheBucketDoesNotExcuseTheLossOfTheLastBackup() {
+        onNode.clear();
+        inS3.getLocationBuilder().setRun(2).setNewest(snapshot("bb2", 200));
+
+        assertThatThrownBy(() -> restore(data().setFrom(inS3.getLocation().getDestination())))
+                .hasMessageContaining("(it is no longer there): --snapshot bb1");
+    }
+
+    @Test
     void restoresIntoANewVolumeWithoutTouchingTheService() throws Exception {
         List<Task> tasks = web.tasks(1);
         restore(data().setNewVolume("test").setSnapshot("aa1"));

@@ -14,12 +14,12 @@ import dev.mure.node.Deadline;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.spec.BackupSetting;
 import dev.mure.v1.AgentQuery;
-import dev.mure.v1.AgentResponse;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.ListSnapshots;
 import dev.mure.v1.Node;
 import dev.mure.v1.RepositorySnapshots;
+import dev.mure.v1.SnapshotsListed;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeSnapshot;
 import java.time.Duration;
@@ -31,12 +31,25 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Has agents list the snapshots in all of a volume's repositories at once. One that cannot be read hides no other. */
 record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState state, Duration timeLeft) {
 
     private static final Duration MAX_TIMEOUT = Duration.ofSeconds(20);
+
+    /**
+     * An agent's response for one location.
+     *
+     * @param error why there may be other snapshots; empty if there are none
+     */
+    record Listing(String readerId, SnapshotsListed listed, String error) {
+
+        static Listing failed(String error) {
+            return new Listing("", SnapshotsListed.getDefaultInstance(), error);
+        }
+    }
 
     /** @param from the only place to look in; empty for all that the cluster knows */
     List<RepositorySnapshots> list(String volume, Optional<BackupDestination> from)
@@ -64,12 +77,12 @@ record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState sta
     private List<RepositorySnapshots> queryAll(String volume, List<BackupLocation> locations)
             throws InterruptedException {
         VolumeBackups backups = BackupRecords.findOrCreate(state, volume).getVolumeBackups();
-        return FanOut.queryAll(locations, location -> bySuccessor(query(volume, backups, location,
+        return FanOut.queryAll(locations, location -> bySuccessor(location, query(volume, backups, location,
                 location.getNodeId().isEmpty() && BackupLocations.isLast(locations, location))))
                 .stream().flatMap(List::stream).toList();
     }
 
-    private List<BackupLocation> locations(VolumeBackups backups, Optional<BackupDestination> from)
+    List<BackupLocation> locations(VolumeBackups backups, Optional<BackupDestination> from)
             throws RejectedException {
         List<BackupLocation> locations = new ArrayList<>();
         List<BackupDestination> destinations = backups.getPolicy().getDestinationsList();
@@ -98,26 +111,30 @@ record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState sta
     }
 
     /** Gives each repository that another cluster has added to a bucket a location of its own. */
-    private static List<RepositorySnapshots> bySuccessor(RepositorySnapshots listed) {
+    private static List<RepositorySnapshots> bySuccessor(BackupLocation location, Listing listing) {
+        int first = location.getRepositoryNumber();
         Map<Integer, RepositorySnapshots.Builder> byNumber = new TreeMap<>();
-        byNumber.put(listed.getLocation().getRepositoryNumber(), listed.toBuilder().clearSnapshots());
-        for (VolumeSnapshot snapshot : listed.getSnapshotsList()) {
-            byNumber.computeIfAbsent(snapshot.getRepositoryNumber(), number -> RepositorySnapshots.newBuilder()
-                    .setReaderNodeId(listed.getReaderNodeId())
-                    .setLocation(BackupLocation.newBuilder().setDestination(listed.getLocation().getDestination())
-                            .setRepositoryNumber(number)))
-                    .addSnapshots(snapshot);
+        Function<Integer, RepositorySnapshots.Builder> create = number -> RepositorySnapshots.newBuilder()
+                .setReaderNodeId(listing.readerId)
+                .setLocation(number == first
+                        ? location
+                        : BackupLocation.newBuilder().setDestination(location.getDestination())
+                                .setRepositoryNumber(number).build());
+        byNumber.put(first, create.apply(first));
+        byNumber.computeIfAbsent(Math.max(first, listing.listed.getFailedSuccessor()), create).setError(listing.error)
+                .setTimedOut(listing.listed.getTimedOut());
+        for (VolumeSnapshot snapshot : listing.listed.getSnapshotsList()) {
+            byNumber.computeIfAbsent(snapshot.getRepositoryNumber(), create).addSnapshots(snapshot);
         }
         return byNumber.values().stream().map(RepositorySnapshots.Builder::build).toList();
     }
 
-    private RepositorySnapshots query(String volume, VolumeBackups backups, BackupLocation location,
-            boolean withSuccessors) throws InterruptedException {
-        RepositorySnapshots.Builder result = RepositorySnapshots.newBuilder().setLocation(location);
+    Listing query(String volume, VolumeBackups backups, BackupLocation location, boolean withSuccessors)
+            throws InterruptedException {
         Optional<Node> found = BackupNodes.reader(state, backups, location);
         Optional<String> problem = BackupNodes.findReadProblem(state, found, location);
         if (problem.isPresent()) {
-            return result.setError(problem.get()).build();
+            return Listing.failed(problem.get());
         }
         Node reader = found.orElseThrow();
         AgentQuery query = AgentQuery.newBuilder().setListSnapshots(ListSnapshots.newBuilder().setVolume(volume)
@@ -125,13 +142,9 @@ record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState sta
                         BackupLocations.repository(state, backups, location).setSearchSuccessors(withSuccessors)))
                 .build();
         Duration timeout = Collections.min(List.of(MAX_TIMEOUT, timeLeft.multipliedBy(2).dividedBy(3)));
-        AgentResult listing = grace.query(agents, reader.getId(), query, Deadline.after(timeout));
-        if (!listing.hasResponse()) {
-            return result.setError(reader.getName() + " did not list the snapshots in time").build();
-        }
-        AgentResponse response = listing.response();
-        return result.setReaderNodeId(reader.getId()).setError(response.getError())
-                .setTimedOut(response.getSnapshotsListed().getTimedOut())
-                .addAllSnapshots(response.getSnapshotsListed().getSnapshotsList()).build();
+        AgentResult result = grace.query(agents, reader.getId(), query, Deadline.after(timeout));
+        return result.hasResponse()
+                ? new Listing(reader.getId(), result.response().getSnapshotsListed(), result.response().getError())
+                : Listing.failed(reader.getName() + " did not list the snapshots in time");
     }
 }

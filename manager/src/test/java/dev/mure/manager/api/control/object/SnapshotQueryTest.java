@@ -76,6 +76,16 @@ class SnapshotQueryTest {
     }
 
     @Test
+    void aSuccessorHasItsOwnError() throws Exception {
+        AgentResponse.Builder response = AgentResponse.newBuilder().setError("denied");
+        response.getSnapshotsListedBuilder().setFailedSuccessor(2).addSnapshotsBuilder().setRepositoryNumber(1);
+
+        assertThat(query((_, _, _) -> response.build()).list("data", Optional.of(S3)))
+                .map(listed -> listed.getLocation().getRepositoryNumber() + listed.getError())
+                .containsExactly("0", "1", "2denied");
+    }
+
+    @Test
     void listsEveryKnownRepositoryThatCanBeRead() throws Exception {
         NamedObject.Builder record = BackupRecords.findOrCreate(cluster.state(), "data").toBuilder();
         VolumeBackups.Builder backups = record.getVolumeBackupsBuilder().setPassword("generated");

@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
 import dev.mure.docker.text.ByteSize;
+import dev.mure.docker.text.NameSuggestion;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
@@ -97,7 +98,7 @@ class ManagerArchitectureTest {
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
                         "com.cronutils..",
                         "org.jspecify.annotations..").or(equivalentTo(StackLabel.class))
-                        .or(equivalentTo(ByteSize.class)))
+                        .or(equivalentTo(ByteSize.class)).or(equivalentTo(NameSuggestion.class)))
                 .check(MANAGER);
         noClasses().that()
                 .resideInAnyPackage(packagePattern("state.store"), packagePattern("state.spec"),

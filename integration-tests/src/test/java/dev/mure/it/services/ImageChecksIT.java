@@ -100,10 +100,15 @@ class ImageChecksIT {
         loadImage("store:1", NATIVE_ARCHITECTURE);
         String pushed = registry.name() + "/team/store:1";
         registry.push(ENGINE.get(), "store:1", pushed);
-        CliResult created = user().run("service", "create", "--name", "local", "--mount", "source=dat,target=/date",
-                "--stop-grace-period", "1s", "store:1");
+        String create = " service create --detach --name local --stop-grace-period 1s ";
+        for (String client : List.of("mure", "docker")) {
+            CliResult refused = user().type(client + create + "--mount source=dat,target=/date store:1");
+            assertThat(refused.exitCode()).as(refused.toString()).isNotZero();
+            assertThat(refused.err()).contains("VOLUME /data", "dat is mounted at /date: did you mean /data?");
+        }
+        CliResult created = user().type("mure" + create + "store:1");
         created.succeeded();
-        assertThat(created.err()).contains("VOLUME /data", "dat is mounted at /date: did you mean /data?");
+        assertThat(created.err()).contains("the image declares VOLUME /data");
 
         user().run("service", "create", "--name", "unchecked", "--no-resolve-image", "--stop-grace-period", "1s",
                 "store:1").succeeded();

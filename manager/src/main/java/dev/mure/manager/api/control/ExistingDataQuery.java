@@ -5,6 +5,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.service.AnonymousVolumes;
 import dev.mure.manager.operations.service.ForeignWriters;
 import dev.mure.manager.operations.service.InPlaceWarnings;
 import dev.mure.manager.operations.service.ServiceViews;
@@ -47,8 +48,9 @@ import java.util.function.UnaryOperator;
 public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> state) {
 
     /** Extends the creation or update of a service. */
-    public <R extends Message> Decision<R> forService(Decision<R> decision, ServiceSpec spec)
+    public <R extends Message> Decision<R> forService(Decision<R> change, ServiceSpec spec)
             throws InterruptedException {
+        Decision<R> decision = AnonymousVolumes.extend(change, spec.getName());
         // A reader may plan an update, but may not explore the hosts.
         if (Caller.current().kind() == Caller.Kind.READER) {
             return decision;

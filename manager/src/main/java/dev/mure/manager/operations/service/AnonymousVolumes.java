@@ -1,25 +1,31 @@
 package dev.mure.manager.operations.service;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.docker.text.NameSuggestion;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.planning.storage.location.ImageVolumes;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
+import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
- * Warns about paths at which tasks get an anonymous volume, which starts empty with each task and is deleted with the
- * task.
+ * Checks the paths at which tasks get an anonymous volume, which starts empty with each task and is deleted with the
+ * task. A request is refused if it newly leaves an image's data there; any other such path causes a warning.
  */
 public final class AnonymousVolumes {
 
-    /** The syntax in which a warning suggests adding a mount. */
+    /** The syntax in which a message suggests adding a mount. */
     private enum Syntax {
         CREATE, UPDATE, COMPOSE_FILE
     }
@@ -45,26 +51,65 @@ public final class AnonymousVolumes {
         return new AnonymousVolumes(spec, Syntax.UPDATE).warnings(image);
     }
 
+    /** Extends a client's creation or update of a service. Rollbacks and imports use those decisions unchecked. */
+    public static <R> Decision<R> extend(Decision<R> decision, String serviceName) {
+        return (pending, nowMillis) -> {
+            DecisionResult<R> result = decision.decide(pending, nowMillis);
+            if (result.mutations().stream()
+                    .anyMatch(mutation -> mutation.getPutRevision().getImageDetails().getVolumesCount() > 0)) {
+                requireNoNewLoss(pending, NextState.of(pending, result.mutations(), nowMillis), serviceName);
+            }
+            return result;
+        };
+    }
+
+    /** Rejects a change after which a service loses data at a path where it did not before. */
+    public static void requireNoNewLoss(ClusterState before, ClusterState after, String serviceName)
+            throws RejectedException {
+        Optional<Service> service = after.serviceByName(serviceName);
+        Revision next = service.flatMap(after::currentRevision).orElse(null);
+        Optional<Revision> current = before.serviceByName(serviceName).flatMap(before::currentRevision);
+        if (next == null || current.filter(revision -> isRestart(revision.getTask(), next.getTask())).isPresent()) {
+            return;
+        }
+        boolean job = service.get().hasJob();
+        ImageVolumes volumes = new ImageVolumes(next.getTask().getContainer(), next.getImageDetails());
+        List<String> paths = new ArrayList<>(volumes.losingData(job));
+        current.ifPresent(revision -> paths.removeAll(
+                new ImageVolumes(revision.getTask().getContainer(), detailsOf(revision, next)).losingData(job)));
+        if (!paths.isEmpty()) {
+            AnonymousVolumes advisor = new AnonymousVolumes(new ServiceViews(after).spec(service.get()),
+                    current.isPresent() ? Syntax.UPDATE : Syntax.CREATE);
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    advisor.describeUnmounted(volumes, paths.getFirst()) + ". To discard the data on purpose, "
+                            + advisor.discardInstruction(paths.getFirst()));
+        }
+    }
+
+    private static boolean isRestart(TaskSpec before, TaskSpec after) {
+        return before.getForceUpdate() != after.getForceUpdate()
+                && before.toBuilder().setForceUpdate(after.getForceUpdate()).build().equals(after);
+    }
+
+    /** The image of the current revision may never have been inspected, and then has had the same paths all along. */
+    private static ImageDetails detailsOf(Revision current, Revision next) {
+        boolean sameImage = current.hasImageDetails()
+                ? ResolvedImage.hasSameImage(current, next.getTask(), next.getImageDigest())
+                : ImageName.parse(current.getTask().getContainer().getImage())
+                        .hasSameRepository(ImageName.parse(next.getTask().getContainer().getImage()));
+        return sameImage ? next.getImageDetails() : current.getImageDetails();
+    }
+
     private List<String> warnings(ImageDetails image) {
-        List<Mount> mounts = spec.getTask().getContainer().getMountsList();
         List<String> warnings = new ArrayList<>();
-        for (Mount mount : mounts) {
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             if (isAnonymous(mount)) {
-                warnings.add("the volume at " + target(mount) + " has no name: " + RISK + advice(target(mount)));
+                String path = ImageVolumes.target(mount);
+                warnings.add("the volume at " + path + " has no name: " + RISK + advice(path));
             }
         }
-        List<String> declared = image.getVolumesList().stream().map(AnonymousVolumes::normalize).distinct().toList();
-        Set<String> mounted = mounts.stream().map(AnonymousVolumes::target).collect(Collectors.toSet());
-        List<Mount> candidates = mounts.stream()
-                .filter(mount -> mount.getType() != Mount.Type.TMPFS && !isAnonymous(mount) && !mount.getReadOnly()
-                        && !declared.contains(target(mount)))
-                .toList();
-        for (String path : declared) {
-            if (!mounted.contains(path)) {
-                warnings.add("the image declares VOLUME " + path + ", and nothing is mounted at that path: " + RISK
-                        + misplacedMountHint(path, candidates).orElseGet(() -> advice(path)));
-            }
-        }
+        ImageVolumes volumes = new ImageVolumes(spec.getTask().getContainer(), image);
+        volumes.unmounted().forEach(path -> warnings.add(describeUnmounted(volumes, path)));
         return warnings;
     }
 
@@ -72,21 +117,22 @@ public final class AnonymousVolumes {
         return mount.getType() != Mount.Type.BIND && mount.getType() != Mount.Type.TMPFS && mount.getSource().isEmpty();
     }
 
-    /**
-     * Suggests a mount that was probably intended for the path: one with a typo in its target, or one on a parent
-     * directory, where the anonymous volume shadows it.
-     */
-    private Optional<String> misplacedMountHint(String path, List<Mount> mounts) {
-        String typo = NameSuggestion.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
-        return mounts.stream()
-                .filter(mount -> target(mount).equals(typo) || path.startsWith(target(mount) + '/'))
-                .findFirst()
-                .map(mount -> mount.getSource() + " is mounted at " + target(mount) + ": did you mean " + path
-                        + "? Otherwise, " + mountInstruction(path));
+    private String describeUnmounted(ImageVolumes volumes, String path) {
+        return "the image declares VOLUME " + path + ", and nothing is mounted at that path: " + RISK
+                + volumes.misplacedMount(path)
+                        .map(mount -> mount.getSource() + " is mounted at " + ImageVolumes.target(mount)
+                                + ": did you mean " + path + "? Otherwise, " + mountInstruction(path))
+                        .orElseGet(() -> advice(path));
     }
 
     private String advice(String path) {
         return "To keep the data, " + mountInstruction(path);
+    }
+
+    private String discardInstruction(String path) {
+        return syntax == Syntax.COMPOSE_FILE
+                ? "add \"" + path + "\" to the service's volumes"
+                : useFlag("type=volume,target=" + path);
     }
 
     private String mountInstruction(String path) {
@@ -101,20 +147,12 @@ public final class AnonymousVolumes {
             case COMPOSE_FILE -> "add \"" + name + ':' + path + "\" to the service's volumes and declare " + name
                     + " under the top-level volumes"
                     + (multipleReplicas ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
-            case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting
-                    .quote("type=volume,source=" + name + (multipleReplicas ? "-{{.Task.Slot}}" : "") + ",target="
-                            + path);
+            case CREATE, UPDATE -> useFlag(
+                    "type=volume,source=" + name + (multipleReplicas ? "-{{.Task.Slot}}" : "") + ",target=" + path);
         };
     }
 
-    private static String target(Mount mount) {
-        return normalize(mount.getTarget());
-    }
-
-    /** Removes duplicate and trailing slashes, as engines do before comparing paths. */
-    private static String normalize(String path) {
-        return Arrays.stream(path.split("/", -1))
-                .filter(part -> !part.isEmpty() && !part.equals("."))
-                .collect(Collectors.joining("/", "/", ""));
+    private String useFlag(String mount) {
+        return "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting.quote(mount);
     }
 }

@@ -6,6 +6,7 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.operations.domain.DomainSecrets;
 import dev.mure.manager.operations.domain.ProtectionWarnings;
+import dev.mure.manager.operations.service.AnonymousVolumes;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -327,6 +328,7 @@ final class StackPlanBuilder {
         } else {
             return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
         }
+        AnonymousVolumes.requireNoNewLoss(before, dryRun.state(), step.getServiceName());
         // A later step may take a protected path over, so only the result of all steps counts.
         List<Mutation> all = dryRun.mutations();
         for (String line : ProtectionWarnings.of(before, all.subList(earlierMutations, all.size()))) {

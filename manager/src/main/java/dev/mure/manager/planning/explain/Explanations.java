@@ -10,6 +10,7 @@ import dev.mure.manager.planning.explain.data.BackupCauses;
 import dev.mure.manager.planning.explain.data.BindCauses;
 import dev.mure.manager.planning.explain.data.DataCauses;
 import dev.mure.manager.planning.explain.data.ImageCauses;
+import dev.mure.manager.planning.explain.data.ImageVolumeCauses;
 import dev.mure.manager.planning.explain.data.MoveCauses;
 import dev.mure.manager.planning.explain.data.SoleCopyCauses;
 import dev.mure.manager.planning.explain.model.Cause;
@@ -279,6 +280,7 @@ public final class Explanations {
         }
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.secondDatabase(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        ImageVolumeCauses.of(state, service).forEach(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.excludedCopy(service, nowMillis).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         new BindCauses(state).leftBehind(service, nowMillis)
                 .ifPresent(cause -> findings.add(Finding.of(service, cause)));

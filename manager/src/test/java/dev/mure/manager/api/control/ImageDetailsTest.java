@@ -3,10 +3,14 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import com.google.protobuf.FieldMask;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.AgentQuery;
@@ -15,6 +19,7 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GlobalMode;
@@ -27,11 +32,13 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
+import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.PlanStackRequest;
 import dev.mure.v1.PlanUpdateRequest;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.StackService;
@@ -201,6 +208,62 @@ class ImageDetailsTest {
                 .contains("the image declares VOLUME /data", "web-data"));
         assertThat(manager.state.current().serviceByName("shop_web").flatMap(manager.state.current()::currentRevision))
                 .get().extracting(Revision::getImageDetails).isEqualTo(withVolume);
+    }
+
+    @Test
+    void everyRequestRejectsADatabaseWithoutItsVolume() {
+        String fact = "the image declares VOLUME /var/lib/db, and nothing is mounted";
+        push(FIRST_DIGEST, database());
+        assertRejected(() -> create(spec(REGISTRY_IMAGE)), fact, "use --mount type=volume,target=/var/lib/db");
+        assertRejected(() -> control.deployStack(stack(REGISTRY_IMAGE)), "service shop_web: " + fact,
+                "on purpose, add \"/var/lib/db\" to the service's volumes");
+        assertThat(manager.state.current().services()).isEmpty();
+
+        ServiceSpec.Builder onPurpose = spec(REGISTRY_IMAGE).toBuilder();
+        onPurpose.getTaskBuilder().getContainerBuilder().addMountsBuilder().setTarget("/var/lib/db");
+        create(onPurpose.build());
+        UpdateServiceRequest unmount = request(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_KEEP).build();
+        assertRejected(() -> control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(unmount).build()), fact);
+        assertRejected(() -> control.updateService(unmount), fact, "use --mount-add type=volume,target=/var/lib/db");
+        assertRejected(() -> control.patchService(PatchServiceRequest.newBuilder().setService("web")
+                .setUpdateMask(FieldMask.newBuilder().addPaths("task.container.mounts")).build()), fact);
+    }
+
+    @Test
+    void aNewImageIsRejectedForANewVolumeButARestartIsNot() {
+        push(FIRST_DIGEST, image("amd64"));
+        create(spec(REGISTRY_IMAGE));
+        push(SECOND_DIGEST, database());
+
+        assertRejected(() -> update(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP), "VOLUME /var/lib/db");
+        assertThat(update(forced(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP).getRevision()).isEqualTo(2);
+    }
+
+    @Test
+    void aServiceThatLacksItsVolumeAlreadyIsUpdatedRolledBackAndExplained() {
+        push(FIRST_DIGEST, database());
+        var _ = control.createService(CreateServiceRequest.newBuilder().setSpec(spec(REGISTRY_IMAGE)).build());
+        update(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP);
+        push(SECOND_DIGEST, database());
+        update(scaled(2), ImageChoice.IMAGE_CHOICE_LOOK_UP);
+        ServiceSpec.Builder mounted = spec(REGISTRY_IMAGE).toBuilder();
+        mounted.getTaskBuilder().getContainerBuilder().addMountsBuilder().setTarget("/var/lib/db");
+        update(mounted.build(), ImageChoice.IMAGE_CHOICE_KEEP);
+        assertThat(causes()).doesNotContain("volume-unmounted");
+
+        var _ = control.rollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(3).build());
+
+        assertThat(causes()).contains("volume-unmounted");
+    }
+
+    private static ImageDetails database() {
+        return image("amd64").toBuilder().addVolumes("/var/lib/db").build();
+    }
+
+    private List<String> causes() {
+        ClusterState state = manager.state.current();
+        return new Explanations(state, state.clockMillis(), ManagerObservations.HEALTHY).all().stream()
+                .map(Explanation::getCause).toList();
     }
 
     @Test

@@ -32,6 +32,8 @@ public enum ProblemKind {
     SECOND_DATABASE,
     // A service has started without existing data, because its constraints exclude that node.
     VOLUME_DATA_EXCLUDED,
+    // A service keeps its data in an anonymous volume of its image.
+    VOLUME_UNMOUNTED,
     // Problems of a move or restore of a volume.
     VOLUME_MOVING, MOVE_CANCELLED,
     // A task cannot be prepared or started.

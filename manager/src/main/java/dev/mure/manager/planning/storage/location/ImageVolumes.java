@@ -1,0 +1,97 @@
+package dev.mure.manager.planning.storage.location;
+
+import dev.mure.docker.text.NameSuggestion;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.Mount;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Compares the {@code VOLUME} paths of an image with the mounts of a container. */
+public record ImageVolumes(ContainerSpec container, ImageDetails image) {
+
+    /** Hold copies of images, and are usually left unmounted on purpose. */
+    private static final Set<String> DISPOSABLE = Set.of("/var/lib/docker", "/var/lib/registry");
+    private static final Pattern DAEMON_SUFFIX = Pattern.compile("(d|-server)$");
+    /** Shorter names, such as {@code sh}, are a prefix of too many words. */
+    private static final int MIN_DAEMON_NAME_LENGTH = 5;
+
+    /** Returns the paths at which each task gets an anonymous volume that the spec does not list. */
+    public List<String> unmounted() {
+        return declared().stream().filter(path -> targets().noneMatch(path::equals)).toList();
+    }
+
+    /** Returns the unmounted paths that almost surely hold data which should outlive a task. */
+    public List<String> losingData(boolean job) {
+        return unmounted().stream()
+                .filter(path -> !ExclusiveMounts.isScratch(Mount.newBuilder().setTarget(path).build()))
+                .filter(path -> misplacedMount(path).isPresent() || (!job && isForgottenDatabase(path))).toList();
+    }
+
+    /**
+     * Returns the mount that was probably intended for an unmounted path: one with a typo in its target, or one on a
+     * parent directory, where the anonymous volume shadows it.
+     */
+    public Optional<Mount> misplacedMount(String path) {
+        List<Mount> writable = container.getMountsList().stream().filter(RunData::isWritable).toList();
+        if (writable.stream().anyMatch(mount -> isBelow(target(mount), path))) {
+            return Optional.empty();
+        }
+        List<String> declared = declared();
+        return writable.stream().filter(mount -> !declared.contains(target(mount)))
+                .filter(mount -> isBelow(path, target(mount)) || (!ExclusiveMounts.isScratch(mount)
+                        && NameSuggestion.of(path, List.of(target(mount))) != null))
+                .findFirst();
+    }
+
+    private boolean isForgottenDatabase(String path) {
+        List<String> declared = declared();
+        return (isBelow(path, "/var/lib") || path.equals("/data/db")) && !DISPOSABLE.contains(path)
+                && targets().noneMatch(target -> isBelow(target, path) || declared.contains(target))
+                && !replacesProgram(path);
+    }
+
+    /**
+     * The managers do not know the image's own command. A server is named after its image or its directory, as in
+     * {@code postgres -c fsync=on} or {@code mysqld}; {@code pg_dump}, {@code mysqldump} and a shell are not.
+     */
+    private boolean replacesProgram(String path) {
+        String program = Stream.concat(container.getCommandList().stream(), container.getArgsList().stream())
+                .findFirst().orElse("");
+        if (program.isEmpty() || program.startsWith("-")) {
+            return false;
+        }
+        String name = DAEMON_SUFFIX.matcher(program.substring(program.lastIndexOf('/') + 1)).replaceFirst("");
+        return name.length() < MIN_DAEMON_NAME_LENGTH
+                || !('/' + ImageName.parse(container.getImage()).path() + path).contains('/' + name);
+    }
+
+    private List<String> declared() {
+        return image.getVolumesList().stream().map(ImageVolumes::normalize).distinct().toList();
+    }
+
+    private Stream<String> targets() {
+        return container.getMountsList().stream().map(ImageVolumes::target);
+    }
+
+    private static boolean isBelow(String path, String parent) {
+        return path.startsWith(parent + '/');
+    }
+
+    /** Returns the mount's target as engines compare it. */
+    public static String target(Mount mount) {
+        return normalize(mount.getTarget());
+    }
+
+    private static String normalize(String path) {
+        return Arrays.stream(path.split("/", -1))
+                .filter(part -> !part.isEmpty() && !part.equals("."))
+                .collect(Collectors.joining("/", "/", ""));
+    }
+}

@@ -72,11 +72,10 @@ class BindMountIT {
         Files.writeString(data.resolve("table"), "row");
         mure.type("mure service update --replicas-max-per-node 1 --env-add A=2 db").succeeded();
         String update = "mure service update --update-order start-first --env-add A=3 ";
-        String warning = "db.1 is replaced stop-first in place";
-        assertThat(mure.type(update + "--plan db")).satisfies(plan -> assertThat(plan.err()).contains(warning),
-                plan -> assertThat(plan.succeeded()).contains("stop-first"));
-        assertThat(mure.type(update + "db")).satisfies(result -> assertThat(result.err()).contains(warning),
-                result -> assertThat(result.exitCode()).isZero());
+        assertThat(mure.type(update + "--plan db").succeeded()).contains("Exclusive: /data (one writer")
+                .containsPattern("db\\.1 .* stop-first");
+        mure.type(update + "db").succeeded();
+        assertThat(mure.type("mure service inspect --pretty db").succeeded()).contains("Exclusive:\t/data");
     }
 
     private TaskView awaitNewTask(String oldId) {

@@ -45,6 +45,9 @@ public final class UpdatePlanText {
         StringBuilder text = new StringBuilder();
         appendLines(text, "Release:", ReleaseText.format(plan.getRelease()).stream().toList());
         appendLines(text, "Differences:", plan.getDifferencesList());
+        if (plan.getExclusiveMountsCount() > 0) {
+            text.append("\nExclusive: ").append(describeExclusive(plan.getExclusiveMountsList())).append('\n');
+        }
         if (plan.getWavesCount() > 0) {
             text.append("\nWaves:\n").append(waveTable(service, plan.getWavesList()).print());
             if (plan.getSlotsLeftOut() > 0) {
@@ -68,6 +71,11 @@ public final class UpdatePlanText {
                 plan.getStackRollback().getTargetsList());
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();
+    }
+
+    /** Describes a service's exclusive mounts by their targets. */
+    public static String describeExclusive(List<String> targets) {
+        return String.join(", ", targets) + " (one writer at a time, so tasks are replaced stop-first)";
     }
 
     private static Table waveTable(String service, List<PlannedWave> waves) {

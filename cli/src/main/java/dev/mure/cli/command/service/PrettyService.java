@@ -1,5 +1,6 @@
 package dev.mure.cli.command.service;
 
+import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.command.policy.PolicyText;
 import dev.mure.cli.command.service.flags.KnownNetworks;
 import dev.mure.cli.command.service.flags.PreferenceEdits;
@@ -75,6 +76,12 @@ final class PrettyService {
         }
         if (spec.hasMaxUnavailable()) {
             text.append("\n Max unavailable:\t").append(ShareText.format(spec.getMaxUnavailable()));
+        }
+        if (spec.hasShareVolumes()) {
+            text.append("\n Share volumes:\t").append(spec.getShareVolumes());
+        }
+        if (service.getExclusiveMountsCount() > 0) {
+            text.append("\n Exclusive:\t").append(UpdatePlanText.describeExclusive(service.getExclusiveMountsList()));
         }
         if (service.hasRollout()) {
             appendUpdateStatus(text, service.getRollout(), now);

@@ -1,6 +1,7 @@
 package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.Wait;
 import dev.mure.docker.DockerText;
@@ -105,6 +106,9 @@ final class StackText {
                 remark(change, " (stays without --prune)")));
         ReleaseText.format(change.getRelease()).ifPresent(release -> lines.add("             release: " + release));
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
+        if (change.getExclusiveMountsCount() > 0) {
+            lines.add("             exclusive: " + UpdatePlanText.describeExclusive(change.getExclusiveMountsList()));
+        }
         if (change.hasShutdownDelay()) {
             lines.add("             shutdown delay: old tasks keep serving for "
                     + GoDuration.format(ProtoTime.toDuration(change.getShutdownDelay())) + " while another is ready");

@@ -18,6 +18,7 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.TaskPolicies;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
@@ -100,7 +101,10 @@ public final class ServiceViews {
         }
         ServiceDomain.pendingFor(state, service).forEach(domain -> view.addPendingDomains(DomainText.address(domain)));
         state.rollout(service.getId()).ifPresent(view::setRollout);
-        state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
+        state.currentRevision(service).ifPresent(revision -> {
+            view.addAllExclusiveMounts(ExclusiveMounts.targets(state, service, revision));
+            addWarnings(view, revision);
+        });
         HealthCheckCauses.redirectWarning(state, service).ifPresent(view::addWarnings);
         return view.build();
     }
@@ -109,6 +113,7 @@ public final class ServiceViews {
     public ServiceView service(Service service, Revision revision) {
         ServiceView.Builder view = service(service).toBuilder();
         view.getSpecBuilder().setTask(revision.getTask());
+        view.clearExclusiveMounts().addAllExclusiveMounts(ExclusiveMounts.targets(state, service, revision));
         addWarnings(view, revision);
         return view.build();
     }

@@ -38,9 +38,12 @@ final class ShareStages implements Stages {
 
     /** Two tasks share their data only on request. */
     private boolean mayOverlap() {
-        return round.policy().config().getOrder() == Order.START_FIRST || round.state().currentRevision(round.service())
-                .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
-                .isEmpty();
+        boolean requested = round.policy().config().getOrder() == Order.START_FIRST
+                || round.state().currentRevision(round.service())
+                        .filter(revision -> PersistentData.isUsedBy(revision.getTask())).isEmpty();
+        return requested && round.transitions().stream()
+                .allMatch(
+                        transition -> SlotOrder.exclusiveReason(round.state(), round.service(), transition).isEmpty());
     }
 
     /** Prefers a slot that needs no extra task for this, and otherwise the slot that would be updated last. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -8,8 +9,10 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.Order;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Chooses a slot's update order: stop-first, or start-first with the new task running alongside the old one. */
 final class SlotOrder {
@@ -26,23 +29,39 @@ final class SlotOrder {
 
     /**
      * Records the order for a slot that gets a lane. AUTO chooses start-first if there is capacity for both tasks and
-     * they would share no data.
+     * they would share no data. An exclusive mount rules start-first out.
      */
     void decide(SlotTransition transition, SlotProgress.Builder slot) {
         slot.clearOrderReason();
         switch (configured) {
-            case START_FIRST -> slot.setOrder(Order.START_FIRST);
             case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> slot.setOrder(Order.STOP_FIRST);
-            case AUTO -> {
-                Optional<String> reason = stopFirstReason(transition);
+            case START_FIRST, AUTO -> {
+                Optional<String> reason = exclusiveReason(state, service, transition)
+                        .or(() -> configured == Order.AUTO ? stopFirstReason(transition) : Optional.empty());
                 slot.setOrder(reason.isEmpty() ? Order.START_FIRST : Order.STOP_FIRST);
                 reason.ifPresent(slot::setOrderReason);
             }
         }
     }
 
-    /** Returns the reason why a new task that was to start first is unschedulable, if the order allows stop-first. */
-    Optional<String> fallbackReason(Task successor) {
+    /** Names an exclusive mount of the slot's new or old task. Only one of their images may declare its volume. */
+    static Optional<String> exclusiveReason(ClusterState state, Service service, SlotTransition transition) {
+        return Stream.concat(ExclusiveMounts.of(state, service).stream(),
+                transition.serving().stream().flatMap(old -> ExclusiveMounts.of(state, old).stream()))
+                .findFirst().map(mount -> "only one task may write " + mount.getTarget());
+    }
+
+    /**
+     * Returns the reason why a new task that was to start first cannot: a mount has become exclusive, or the task is
+     * unschedulable and the order allows stop-first.
+     */
+    Optional<String> fallbackReason(SlotTransition transition) {
+        Task successor = transition.successor().orElseThrow();
+        Optional<String> exclusive = exclusiveReason(state, service, transition);
+        if (exclusive.isPresent() && (successor.getDesired().getState() == TaskState.TASK_STATE_READY
+                || successor.getNodeId().isEmpty())) {
+            return exclusive;
+        }
         return configured != Order.START_FIRST && successor.getNodeId().isEmpty()
                 ? Optional.of(successor.getStatus().getError()).filter(error -> !error.isEmpty())
                 : Optional.empty();

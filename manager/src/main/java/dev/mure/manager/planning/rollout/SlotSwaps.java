@@ -163,7 +163,7 @@ final class SlotSwaps {
             boolean retainsOldTask) {
         Task successor = transition.successor().orElseThrow();
         Optional<String> stopFirst =
-                order.fallbackReason(successor).or(() -> InPlaceUpdates.stopFirstReason(successor));
+                order.fallbackReason(transition).or(() -> InPlaceUpdates.stopFirstReason(successor));
         if (!retainsOldTask && stopFirst.isPresent()) {
             slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(stopFirst.get());
             plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.start;
 
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.storage.location.RemovalFence;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
@@ -43,7 +44,7 @@ public final class StartGate {
 
     /** True if the successor of a task may start on another node while that task still runs. */
     public boolean isOpenAlongside(Task old) {
-        return !data.isTiedToItsNode(old);
+        return !data.isTiedToItsNode(old) && ExclusiveMounts.of(state, old).isEmpty();
     }
 
     /** True if a task of a removed service, or a one-off task, uses the data of a gated task on its node. */

@@ -180,6 +180,7 @@ class MountTableTest {
     void theOrderDecidesWhetherAnUpgradeStays(String kind, Order updateOrder, int count, String expected)
             throws RejectedException {
         choose(kind);
+        mount.setTarget("/files");
         order = updateOrder;
         replicas = count;
         start();
@@ -200,7 +201,18 @@ class MountTableTest {
     }
 
     @Test
+    void anUpgradeOnAnExclusiveMountStaysDespiteStartFirst() throws RejectedException {
+        order = Order.START_FIRST;
+        replicas = 2;
+        maxPerNode = 1;
+        deploy("app:1", "web:1");
+
+        assertThat(imageAfterRollback()).isEqualTo("New image");
+    }
+
+    @Test
     void deploymentsAndRollbacksAnnounceAReplacementInPlace() throws RejectedException {
+        mount.setTarget("/files");
         order = Order.START_FIRST;
         maxPerNode = 1;
         emptyOnN2 = true;

@@ -152,7 +152,7 @@ class FirstBatchTest {
             """)
     void onlyDataThatBothTasksWriteIsShared(Mount.Type type, String oldSource, String newSource, boolean readOnly,
             int staying) {
-        Mount.Builder mount = Mount.newBuilder().setType(type).setTarget("/data").setReadOnly(readOnly);
+        Mount.Builder mount = Mount.newBuilder().setType(type).setTarget("/files").setReadOnly(readOnly);
         Scenario web = running(1, Order.START_FIRST)
                 .update(spec -> spec.setContainer(spec.getContainerBuilder().addMounts(mount.setSource(oldSource))))
                 .settleFor(10_000);

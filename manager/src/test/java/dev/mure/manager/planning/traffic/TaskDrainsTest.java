@@ -62,7 +62,7 @@ class TaskDrainsTest {
     @Test
     void tasksThatShareDataDoNotWait() {
         web.update(spec -> spec.setContainer(spec.getContainer().toBuilder()
-                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"))));
+                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/files"))));
         assertThat(periods()).as("only the new task has the volume").containsExactly(5L);
         web.update("v2");
         assertThat(periods()).containsExactly(0L);

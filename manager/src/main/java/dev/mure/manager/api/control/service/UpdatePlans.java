@@ -14,6 +14,7 @@ import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -135,8 +136,10 @@ final class UpdatePlans {
                 .setSlotsLeftOut(forecast.slotsOmitted())
                 .setSlotsStaying(forecast.slotsAfterPause())
                 .setIndex(state.index());
-        Releases.change(state, NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis()),
-                state.service(serviceId).orElseThrow().getName()).ifPresent(plan::setRelease);
+        ClusterState after = NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis());
+        Service service = after.service(serviceId).orElseThrow();
+        Releases.change(state, after, service.getName()).ifPresent(plan::setRelease);
+        ExclusiveMounts.of(after, service).forEach(mount -> plan.addExclusiveMounts(mount.getTarget()));
         forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, wave)));
         if (forecast.shutdownDelayMillis() > 0) {
             plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));

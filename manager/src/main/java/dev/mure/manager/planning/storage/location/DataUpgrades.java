@@ -95,7 +95,7 @@ public final class DataUpgrades {
         PathCopies copies = PathCopies.of(state, service);
         List<String> nodeIds = state.tasksOfService(service.getId()).stream().filter(TaskStates::hasStarted)
                 .map(Task::getNodeId).distinct().toList();
-        boolean runsAlone = !startsFirst(service) && !hasSeveralReplicas(state, service);
+        boolean runsAlone = !startsFirst(state, service) && !hasSeveralReplicas(state, service);
         List<Mount> mounts = new ArrayList<>();
         for (Mount mount : revision.getTask().getContainer().getMountsList()) {
             for (String nodeId : nodeIds.isEmpty() ? List.of("") : nodeIds) {
@@ -115,11 +115,12 @@ public final class DataUpgrades {
 
     /** True if the service's owner lets old and new images serve from the same data, so that both can read it. */
     public static boolean mixesImages(ClusterState state, Service service) {
-        return startsFirst(service) && hasSeveralReplicas(state, service);
+        return startsFirst(state, service) && hasSeveralReplicas(state, service);
     }
 
-    private static boolean startsFirst(Service service) {
-        return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST;
+    private static boolean startsFirst(ClusterState state, Service service) {
+        return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
+                && ExclusiveMounts.of(state, service).isEmpty();
     }
 
     private static boolean hasSeveralReplicas(ClusterState state, Service service) {

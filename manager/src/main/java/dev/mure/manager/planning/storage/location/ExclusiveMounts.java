@@ -48,6 +48,11 @@ public final class ExclusiveMounts {
                 .filter(mount -> isExclusive(state, service, revision, mount)).toList();
     }
 
+    /** Returns the targets of the exclusive mounts, for users. */
+    public static List<String> targets(ClusterState state, Service service, Revision revision) {
+        return of(state, service, revision).stream().map(Mount::getTarget).toList();
+    }
+
     /** The service and its revision need not be stored. A job has no exclusive mounts. */
     public static boolean isExclusive(ClusterState state, Service service, Revision revision, Mount mount) {
         return isMeantForOneWriter(state, service, revision, mount)

@@ -274,7 +274,7 @@ final class ManagerServer {
                         agents.queries),
                 new ImportCalls(ids, state::nowMillis),
                 new StackCalls(cluster.decisions, cluster.reads, ids, state::nowMillis, agents.queries),
-                new FileCalls(ids),
+                new FileCalls(cluster.reads, ids, agents.queries),
                 new VolumeCalls(),
                 new VolumeMoveCalls(cluster.reads::stale, ids, agents.queries),
                 new UsageCalls(state, agents.usage, agents.traffic),

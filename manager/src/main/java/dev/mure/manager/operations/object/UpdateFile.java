@@ -13,7 +13,6 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.rollout.RevisionMarks;
 import dev.mure.manager.planning.service.Rotations;
-import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -84,12 +83,6 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
         ClusterState withVersion = NextState.of(pending, mutations, nowMillis);
         if (kind == KindCase.SECRET && !sameContent) {
             DomainSecrets.checkUsers(withVersion, previous.getName());
-            List<String> volumes = BackupRecords.volumesUsingPassword(pending, previous.getName());
-            if (!volumes.isEmpty()) {
-                response.addWarnings("secret " + previous.getName() + " is the password of the backups of "
-                        + String.join(", ", volumes) + ": they fail until 'restic key add' has added the new password"
-                        + " to their repositories, so keep the old one");
-            }
         }
         ServiceViews views = new ServiceViews(withVersion);
         List<Service> users = keepsContent

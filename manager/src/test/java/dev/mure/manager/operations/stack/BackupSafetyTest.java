@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.Feature;
 import dev.mure.manager.operations.object.BackUpVolume;
 import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.RemoveVolumeBackups;
 import dev.mure.manager.operations.object.RestoreVolume;
-import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.operations.object.VerifyVolumeBackups;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
@@ -22,15 +20,12 @@ import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupOrder;
 import dev.mure.v1.BackupRepository;
 import dev.mure.v1.BackupRetention;
-import dev.mure.v1.FileKind;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RemoveVolumeBackupsRequest;
 import dev.mure.v1.RepositorySnapshots;
 import dev.mure.v1.RestoreVolumeRequest;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.SnapshotResult;
-import dev.mure.v1.UpdateFileRequest;
-import dev.mure.v1.UpdateFileResponse;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumeResult;
 import dev.mure.v1.VolumeSnapshot;
@@ -290,16 +285,5 @@ class BackupSafetyTest extends BackupFixture {
         assertThat(orders("n2")).noneMatch(VolumeOrder::hasBackup);
         report("n2", VolumeResult.newBuilder());
         assertThat(orders("n2")).anyMatch(VolumeOrder::hasBackup);
-    }
-
-    @Test
-    void updatingThePasswordOfARepositoryWarns() throws Exception {
-        set(policy("", S3));
-        backUpSoundly();
-
-        UpdateFileResponse response = stack.decide(new UpdateFile("new", UpdateFileRequest.newBuilder()
-                .setKind(FileKind.FILE_KIND_SECRET).setFile("pw").setData(ByteString.copyFromUtf8("other")).build()));
-
-        assertThat(response.getWarningsList()).singleElement().asString().contains("backups of data", "restic key add");
     }
 }

@@ -1,38 +1,52 @@
 package dev.mure.manager.api.control.object;
 
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.object.CreateFile;
 import dev.mure.manager.operations.object.FileKinds;
 import dev.mure.manager.operations.object.RemoveFile;
 import dev.mure.manager.operations.object.UpdateFile;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.FileKind;
 import dev.mure.v1.FileView;
 import dev.mure.v1.ListFilesRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.UpdateFileRequest;
+import dev.mure.v1.UpdateFileResponse;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Handles the Control API calls for secrets and configs. */
 public final class FileCalls implements ControlMethods.MethodGroup {
 
+    private final ClusterReads reads;
     private final IdSource ids;
+    private final AgentQueries agents;
 
     /**
      * Creates the handlers.
      *
      * @param ids generates the ids of new versions
      */
-    public FileCalls(IdSource ids) {
+    public FileCalls(ClusterReads reads, IdSource ids, AgentQueries agents) {
+        this.reads = reads;
         this.ids = ids;
+        this.agents = agents;
     }
 
     @Override
@@ -40,12 +54,35 @@ public final class FileCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getCreateFileMethod(), request -> QuotaCheck.of(
                 FileReference.kindName(FileKinds.of(request.getKind())), request.getName(),
                 new CreateFile(ids.next(), request)));
-        methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
+        methods.write(ControlGrpc.getUpdateFileMethod(), this::update);
         methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
         methods.list(ControlGrpc.getListFilesMethod(),
                 (request, state) -> ResultPage.of(requestedFiles(state, request).stream(),
                         file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
                         new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
+    }
+
+    private Decision<UpdateFileResponse> update(UpdateFileRequest request)
+            throws RejectedException, InterruptedException {
+        UpdateFile update = new UpdateFile(ids.next(), request);
+        if (request.getKind() != FileKind.FILE_KIND_SECRET || request.getData().isEmpty()) {
+            return update;
+        }
+        ClusterState state = reads.stale();
+        NamedObject secret = ObjectLookup.newest(state, KindCase.SECRET, request.getFile());
+        BackupPasswordCheck check = new BackupPasswordCheck(state, secret.getName());
+        if (!check.isNeeded() || secret.getSecret().getData().equals(request.getData())) {
+            return update;
+        }
+        long now = reads.nowMillis();
+        ClusterState updated = NextState.of(state, update.decide(state, now).mutations(), now);
+        List<String> warnings = check
+                .run(new SnapshotQuery(agents, new ReconnectGrace(reads::stale), updated, LeaderForwarding.timeLeft()));
+        return (pending, nowMillis) -> {
+            DecisionResult<UpdateFileResponse> result = update.decide(pending, nowMillis);
+            return new DecisionResult<>(result.mutations(), result.request(),
+                    result.response().toBuilder().addAllWarnings(warnings).build());
+        };
     }
 
     private static List<NamedObject> requestedFiles(ClusterState state, ListFilesRequest request)

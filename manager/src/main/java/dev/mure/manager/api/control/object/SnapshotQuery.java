@@ -62,7 +62,8 @@ record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState sta
         Map<String, List<BackupLocation>> locations = new LinkedHashMap<>();
         for (String volume : volumes) {
             RequestChecks.requireValid(() -> BackupPolicies.checkVolumeName(volume));
-            List<BackupLocation> found = locations(BackupRecords.findOrCreate(state, volume).getVolumeBackups(), from);
+            List<BackupLocation> found =
+                    locations(state, BackupRecords.findOrCreate(state, volume).getVolumeBackups(), from);
             if (found.isEmpty()) {
                 throw new RejectedException(RejectedException.Kind.NOT_FOUND, "the cluster has no backups of volume "
                         + volume + ": for those of another cluster, add --from " + BackupSetting.S3_NOTATION);
@@ -82,7 +83,8 @@ record SnapshotQuery(AgentQueries agents, ReconnectGrace grace, ClusterState sta
                 .stream().flatMap(List::stream).toList();
     }
 
-    List<BackupLocation> locations(VolumeBackups backups, Optional<BackupDestination> from)
+    /** Returns the repositories that may have snapshots, each with the secrets that open it now. */
+    static List<BackupLocation> locations(ClusterState state, VolumeBackups backups, Optional<BackupDestination> from)
             throws RejectedException {
         List<BackupLocation> locations = new ArrayList<>();
         List<BackupDestination> destinations = backups.getPolicy().getDestinationsList();

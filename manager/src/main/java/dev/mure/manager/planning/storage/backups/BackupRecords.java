@@ -186,14 +186,4 @@ public final class BackupRecords {
                 .map(NamedObject::getName)
                 .toList();
     }
-
-    /** Returns the volumes that have snapshots in S3 whose password is the secret. */
-    public static List<String> volumesUsingPassword(ClusterState state, String secret) {
-        return all(state).stream()
-                .filter(record -> record.getVolumeBackups().getLocationsList().stream().anyMatch(
-                        location -> location.hasNewest()
-                                && location.getDestination().getPasswordSecret().equalsIgnoreCase(secret)))
-                .map(NamedObject::getName)
-                .toList();
-    }
 }

@@ -63,7 +63,36 @@ class VolumeAdviceIT {
     }
 
     @Test
-    void aServiceThatStartedEmptyGetsTheRealData() throws IOException {
+    void dockersClientStartsNoServiceEmptyUnlessThatIsIntended() throws IOException {
+        String docker = "docker -H \"$MURE_HOST\" ";
+        createVolume("a1", "ledger", "real");
+        assertThat(mure.type(docker + create("books", "ledger", "-d --constraint node.hostname==a2")).err())
+                .contains("would start without the data that volume ledger has on a1");
+
+        MureCli file = mure.withInput("""
+                version: "3.8"
+                services: {mail: {image: "httpd:1", volumes: ["inbox:/data"], networks: [host]}}
+                networks: {host: {external: true}}
+                volumes: {inbox: {external: true}}
+                """);
+        String deploy = "stack deploy --resolve-image never -c - office";
+        assertThat(file.type(docker + deploy).err()).contains("external volume inbox", "'docker volume create inbox'");
+        assertThat(file.type("mure " + deploy).err()).contains("external volume inbox");
+        createVolume("a1", "inbox", "real");
+        file.type(docker + deploy).succeeded();
+        awaitContent("office_mail", "real");
+
+        String replace =
+                docker + "service update -d --no-resolve-image --mount-add source=outbox,target=/data office_mail";
+        assertThat(mure.type(replace).err()).contains("empty volume outbox at /data in place of inbox");
+        mure.type("mure service scale office_mail=0 && " + replace).succeeded();
+        mure.type("mure stack rm office").succeeded();
+    }
+
+    @Test
+    void aServiceThatStartedOnAStaleCopyGetsTheRealData() throws IOException {
+        createVolume("a2", "dbdata", "stale");
+        Files.setLastModifiedTime(SHARED.engine("a2").volumePath("dbdata").resolve("file"), FileTime.fromMillis(1_000));
         createVolume("a1", "dbdata", "real");
         assertThat(mure.type("mure " + create("db", "dbdata", "--constraint node.hostname==a2")).err())
                 .contains("volume dbdata has data on a1, but the constraints of db exclude that node");

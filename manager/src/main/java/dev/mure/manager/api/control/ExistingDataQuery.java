@@ -6,6 +6,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.service.AnonymousVolumes;
+import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ForeignWriters;
 import dev.mure.manager.operations.service.InPlaceWarnings;
 import dev.mure.manager.operations.service.ServiceViews;
@@ -61,7 +62,7 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         }
         SurveyedPaths paths = surveyPaths(specs);
         return withVolumesAndWriters(InPlaceWarnings.extend(paths.inService(decision), specs, UnaryOperator.identity()),
-                specs, paths);
+                new EmptyStarts(specs, false), paths);
     }
 
     /** Also surveys the paths of services that the deployment may remove, because its rollback would bring them back. */
@@ -79,7 +80,8 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
             return deployment;
         }
         SurveyedPaths paths = surveyPaths(withMembers.values());
-        return withVolumesAndWriters(inStack(stack.getName(), paths, deployment), starting, paths);
+        return withVolumesAndWriters(inStack(stack.getName(), paths, deployment), new EmptyStarts(starting, true),
+                paths);
     }
 
     /** A dry run shows which services the rollback brings back. Their volumes have records already. */
@@ -149,13 +151,15 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
                 .getStack().getRollout();
     }
 
-    private <R extends Message> Decision<R> withVolumesAndWriters(Decision<R> decision, List<ServiceSpec> starting,
+    private <R extends Message> Decision<R> withVolumesAndWriters(Decision<R> decision, EmptyStarts emptyStarts,
             SurveyedPaths paths) throws InterruptedException {
+        List<ServiceSpec> starting = emptyStarts.specs();
         ForeignWriters writers = new ForeignWriters(state.get(), starting);
         Set<String> sources = new TreeSet<>(writers.sources());
         sources.addAll(VolumeAdoption.unknownVolumes(state.get(), starting));
+        sources.addAll(emptyStarts.replacedVolumes(state.get()));
         VolumeSurvey survey = new VolumeQuery(agents, state).run(sources);
-        return writers.extend(VolumeAdoption.extend(decision, starting, survey), survey,
+        return writers.extend(VolumeAdoption.extend(emptyStarts.extend(decision, survey), starting, survey), survey,
                 new PathCopies(paths.copies()));
     }
 

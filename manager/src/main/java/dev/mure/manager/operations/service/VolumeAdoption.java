@@ -35,7 +35,7 @@ import java.util.TreeSet;
 
 /**
  * Lets the services of one request take over the volumes that nodes have without a record, for example from Docker
- * Compose. Wherever a service may start without such data, the response gets a warning.
+ * Compose. If a service may start without such data, and {@link EmptyStarts} allows that, the response gets a warning.
  */
 public final class VolumeAdoption {
 
@@ -131,7 +131,7 @@ public final class VolumeAdoption {
         return unknown;
     }
 
-    /** Records the copy that changed last. Returns true if a service can use it. */
+    /** Records the copy that changed last among those that the constraints allow. Returns true if a service can use it. */
     private boolean adopt(String volume, List<Use> uses, long nowMillis) {
         List<Copy> copies = survey.copiesOf(volume).stream().filter(Copy::hasData)
                 .sorted(Comparator.comparing(Copy::changedAt).reversed()
@@ -140,26 +140,27 @@ public final class VolumeAdoption {
                         .thenComparing(copy -> copy.node().getName()))
                 .toList();
         if (copies.isEmpty()) {
-            warnOfMissingData(volume, uses);
+            warnOfOutdatedCopies(volume);
             return false;
         }
         Copy newest = copies.getFirst();
-        Optional<Use> follower = uses.stream()
-                .filter(use -> use.client().followsItsData() && use.client().mayRunOn(newest.node())).findFirst();
-        if (follower.isPresent()) {
+        Mount mount = uses.stream().filter(use -> use.client().followsItsData()).findFirst().orElse(uses.getFirst())
+                .mount();
+        Optional<Node> adopted = copies.stream().map(Copy::node).filter(
+                node -> uses.stream().anyMatch(use -> use.client().followsItsData() && use.client().mayRunOn(node)))
+                .findFirst();
+        if (adopted.equals(Optional.of(newest.node()))) {
             // The other copies get no record, so that 'mure volume rm' never deletes data that no task has used.
-            records.add(Mutation.newBuilder()
-                    .setPutObject(VolumeRecords.found(follower.get().mount(), newest.node().getId())).build());
+            records.add(Mutation.newBuilder().setPutObject(VolumeRecords.found(mount, newest.node().getId())).build());
             warnings.add(describeAdoption(volume, copies));
         } else if (uses.stream().anyMatch(use -> use.client().followsItsData())) {
             // For 'mure explain', because 'docker stack deploy' discards the warning.
-            records.add(Mutation.newBuilder()
-                    .setPutObject(
-                            ExcludedCopies.createRecord(uses.getFirst().mount(), newest.node().getId(), nowMillis))
+            records.add(Mutation.newBuilder().setPutObject(
+                    ExcludedCopies.createRecord(mount, newest.node().getId(), adopted.map(Node::getId), nowMillis))
                     .build());
         }
         warnOfConstraints(uses, newest.node());
-        return follower.isPresent();
+        return adopted.isPresent();
     }
 
     private static String describeAdoption(String volume, List<Copy> newestFirst) {
@@ -188,22 +189,13 @@ public final class VolumeAdoption {
         }
     }
 
-    private void warnOfMissingData(String volume, List<Use> uses) {
+    private void warnOfOutdatedCopies(String volume) {
         List<String> outdated = survey.copiesOf(volume).stream().filter(copy -> copy.content().getOutdated())
                 .map(copy -> copy.node().getName()).toList();
         if (!outdated.isEmpty()) {
             warnings.add("volume " + volume + " starts empty: its copy on " + list(outdated)
                     + " is outdated, because the data was moved or restored to another node");
-        } else if (survey.copiesOf(volume).isEmpty() && uses.stream().anyMatch(VolumeAdoption::isExternal)) {
-            warnings.add("external volume " + volume + " was found on no node, so it starts empty: if it should have"
-                    + " data, compare its name with 'docker volume ls' on the machine that has it");
         }
-    }
-
-    /** Docker's client and ours both give the stack's label to every volume that is not external. */
-    private static boolean isExternal(Use use) {
-        return StackLabel.stackOf(use.client().service().getLabelsList()).isPresent()
-                && StackLabel.stackOf(use.mount().getVolumeOptions().getLabelsList()).isEmpty();
     }
 
     private void warnOfSilentNodes(Set<String> volumes) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
@@ -14,6 +15,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
+import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.PlanStackRequest;
 import dev.mure.v1.PlanUpdateRequest;
 import dev.mure.v1.ServiceSpec;
@@ -25,6 +27,7 @@ import dev.mure.v1.VolumesFound;
 import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +54,9 @@ class VolumeQueryTest extends SampleServicesFixture {
         manager.agents = (_, query, _) -> {
             if (!query.hasFindVolumes() || queries.incrementAndGet() == 1) {
                 throw Status.UNAVAILABLE.asException();
+            }
+            if (!query.getFindVolumes().getVolumesList().contains("data")) {
+                return AgentResponse.newBuilder().setVolumesFound(VolumesFound.getDefaultInstance()).build();
             }
             return AgentResponse.newBuilder()
                     .setVolumesFound(VolumesFound.newBuilder().addCopies(VolumeCopy.newBuilder().setVolume("data")))
@@ -107,6 +113,28 @@ class VolumeQueryTest extends SampleServicesFixture {
         assertThat(recorded()).isEmpty();
         assertThat(control.deployStack(deployment).getWarningsList()).contains(FOUND);
         assertThat(recorded()).hasSize(1);
+    }
+
+    @Test
+    void everyRequestRefusesAnEmptyVolumeInPlaceOfData() {
+        DeployStackRequest.Builder deployment = DeployStackRequest.newBuilder();
+        StackService.Builder service = deployment.getStackBuilder().setName("blog").addServicesBuilder();
+        service.setSpec(database("date"));
+        assertThatThrownBy(() -> control.deployStack(deployment.build())).hasMessageContaining("external volume date");
+        service.setSpec(database("data"));
+        var _ = control.deployStack(deployment.build());
+
+        service.setSpec(database("date"));
+        UpdateServiceRequest update = UpdateServiceRequest.newBuilder().setService("blog_db").setSpec(database("date"))
+                .setSpecVersion(manager.state.current().serviceByName("blog_db").orElseThrow().getSpecVersion())
+                .build();
+        List<ThrowingCallable> requests = List.of(() -> control.deployStack(deployment.build()),
+                () -> control.updateService(update),
+                () -> control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()),
+                () -> control.patchService(
+                        PatchServiceRequest.newBuilder().setService("blog_db").setSpec(database("date")).build()));
+        assertThat(requests).allSatisfy(request -> assertThatThrownBy(request)
+                .hasMessageContaining("empty volume date at /data in place of data, which has data on holder"));
     }
 
     @Test

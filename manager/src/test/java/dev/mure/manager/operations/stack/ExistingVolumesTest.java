@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ForeignWriters;
 import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
@@ -56,6 +57,9 @@ class ExistingVolumesTest {
     private static final String ADOPTED =
             "volume data exists on n2 (1MiB, changed 1970-01-01T00:00:02Z), so its services start there";
 
+    private static final Consumer<ServiceSpec.Builder> AS_CACHE =
+            spec -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget("/cache");
+
     private final StackScenario shop = new StackScenario();
     private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
     private final List<PathCopy> paths = new ArrayList<>();
@@ -100,7 +104,8 @@ class ExistingVolumesTest {
         DeployStack deployment =
                 new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId, "");
         DeployStackResponse response = shop.decide(new ForeignWriters(shop.state(), specs).extend(
-                VolumeAdoption.extend(new SurveyedPaths(specs, paths).inStack("shop", deployment), specs, survey),
+                VolumeAdoption.extend(new EmptyStarts(specs, true)
+                        .extend(new SurveyedPaths(specs, paths).inStack("shop", deployment), survey), specs, survey),
                 survey, new PathCopies(paths)));
         shop.advance(25);
         return response.getWarningsList();
@@ -182,8 +187,10 @@ class ExistingVolumesTest {
         has("n2", copy("data", 2));
         shop.service("cron", "cron:1", mounting("data", on("n1"))).service("db", "db:1", mounting("data"), "cron")
                 .service("load", "load:1", mounting("other", on("n2")));
+        assertThatThrownBy(this::deploy).hasMessageStartingWith("service shop_cron would start without the data");
 
-        assertThat(deploy()).hasSize(2).contains(ADOPTED)
+        has("n1", copy("data", 1));
+        assertThat(deploy()).hasSize(2).anyMatch(line -> line.startsWith(ADOPTED))
                 .anyMatch(line -> line.contains("has data on n2, but the constraints of shop_cron exclude that node"));
 
         assertThat(placement()).isEqualTo("cron.1=n1 db.1=n2 load.1=n2");
@@ -205,17 +212,15 @@ class ExistingVolumesTest {
     @CsvSource({
         "constraint, the constraints of shop_db exclude that node",
         "silent, cannot look for volume data on n2",
-        "external, external volume data was found on no node",
         "outdated, its copy on n2 is outdated"})
     void aStartWithoutTheDataGetsAWarning(String reason, String warning) throws RejectedException {
         shop.service("db", "db:1", mounting("data", spec -> {
             switch (reason) {
                 case "constraint" -> {
                     has("n2", copy("data", 2));
-                    on("n1").accept(spec);
+                    on("n1").andThen(AS_CACHE).accept(spec);
                 }
                 case "silent" -> silent = Set.of("n2");
-                case "external" -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).clearVolumeOptions();
                 default -> has("n2", copy("data", 2).setOutdated(true));
             }
         }));
@@ -346,6 +351,7 @@ class ExistingVolumesTest {
 
     @Test
     void anExcludedCopyIsExplainedUntilItIsUsed() throws RejectedException {
+        has("n1", copy("data", 1));
         has("n2", copy("data", 2));
         shop.service("first", "app:1").service("db", "db:1", mounting("data", on("n1")), "first");
         deploy();
@@ -372,7 +378,7 @@ class ExistingVolumesTest {
     @Test
     void anExcludedCopyIsForgottenOrAdoptedIfNoTaskHasStarted() throws RejectedException {
         has("n2", copy("data", 2));
-        shop.service("db", "db:1", mounting("data", on("none")));
+        shop.service("db", "db:1", mounting("data", on("none").andThen(AS_CACHE)));
         deploy();
         shop.remove();
         assertThat(shop.advance(5).state().objects(NamedObject.KindCase.VOLUME)).isEmpty();

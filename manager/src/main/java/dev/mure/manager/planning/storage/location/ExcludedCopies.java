@@ -5,14 +5,18 @@ import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import java.util.Optional;
 
-/** Records data that was found on a node that constraints exclude. Such a record has no holder until a task starts. */
+/** Records data that was found on a node that constraints exclude. Such a record may have no holder until a task starts. */
 public final class ExcludedCopies {
 
     private ExcludedCopies() {}
 
-    public static NamedObject createRecord(Mount mount, String nodeId, long nowMillis) {
-        NamedObject.Builder record = VolumeRecords.found(mount, nodeId).toBuilder();
-        record.getVolumeBuilder().clearHolders().getExcludedCopyBuilder().setNodeId(nodeId).setClockMillis(nowMillis);
+    /** Creates the record. {@code allowedNodeId} is a node with an older copy, on which the first task then starts. */
+    public static NamedObject createRecord(Mount mount, String nodeId, Optional<String> allowedNodeId, long nowMillis) {
+        NamedObject.Builder record = VolumeRecords.found(mount, allowedNodeId.orElse(nodeId)).toBuilder();
+        if (allowedNodeId.isEmpty()) {
+            record.getVolumeBuilder().clearHolders();
+        }
+        record.getVolumeBuilder().getExcludedCopyBuilder().setNodeId(nodeId).setClockMillis(nowMillis);
         return record.build();
     }
 

@@ -115,7 +115,7 @@ public final class LocalVolumes {
     }
 
     /** True for a volume whose content ends with the last container that mounts it. */
-    static boolean isInMemory(Mount mount) {
+    public static boolean isInMemory(Mount mount) {
         return mount.getVolumeOptions().getDriverConfig().getOptionsList().stream().anyMatch(
                 option -> option.getKey().equals("type") && List.of("tmpfs", "ramfs").contains(option.getValue()));
     }

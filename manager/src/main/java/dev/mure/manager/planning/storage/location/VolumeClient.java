@@ -136,6 +136,11 @@ public record VolumeClient(Service service, Revision revision) {
         return mounts;
     }
 
+    /** True if the mount is scratch and not exclusive, so that a task may start without its data. */
+    public boolean isDisposable(ClusterState state, Mount mount) {
+        return ExclusiveMounts.isScratch(mount) && !ExclusiveMounts.isExclusive(state, service, revision, mount);
+    }
+
     public boolean followsItsData() {
         return !service.hasGlobal() && !task().getPlacement().getVolumesElsewhere();
     }

@@ -1,0 +1,215 @@
+package dev.mure.manager.operations.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Message;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.service.EmptyStarts;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.operations.service.VolumeAdoption;
+import dev.mure.manager.planning.storage.location.VolumeSurvey;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Node;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeCopy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the requests that would start a service on an empty volume. */
+class EmptyStartsTest {
+
+    private final StackScenario shop = new StackScenario();
+    private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
+    private Set<String> silent = Set.of();
+
+    @BeforeEach
+    void addEngines() {
+        shop.cluster.report("n1", node -> node.setRuntime("docker")).report("n2", node -> node.setRuntime("docker"));
+    }
+
+    private void has(String node, String volume, boolean empty) {
+        copies.add(new VolumeSurvey.Copy(shop.state().node(node).orElseThrow(),
+                VolumeCopy.newBuilder().setVolume(volume).setEmpty(empty).build()));
+    }
+
+    private void define(String service, String volume, String traits) {
+        shop.service(service, service + ":1", spec -> {
+            Mount.Builder mount = spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource(volume)
+                    .setTarget(traits.contains("cache") ? "/cache" : "/data").setReadOnly(traits.contains("read-only"));
+            if (!traits.contains("external")) {
+                mount.getVolumeOptionsBuilder().addAllLabels(StackLabel.withStack(List.of(), "shop"));
+            }
+            if (traits.contains("device")) {
+                mount.getVolumeOptionsBuilder().getDriverConfigBuilder().addOptionsBuilder().setKey("device")
+                        .setValue("/srv");
+            }
+            if (traits.contains("pinned")) {
+                spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n1");
+            }
+            if (traits.contains("elsewhere")) {
+                spec.getTaskBuilder().getPlacementBuilder().setVolumesElsewhere(true);
+            }
+            return StackScenario.replicas(1).apply(spec).addAllLabels(StackLabel.withStack(List.of(), "shop"));
+        });
+    }
+
+    /** The nodes report only the volumes for which they are queried. */
+    private <R extends Message> void request(Decision<R> decision, EmptyStarts check) throws RejectedException {
+        Set<String> volumes = new TreeSet<>(VolumeAdoption.unknownVolumes(shop.state(), check.specs()));
+        volumes.addAll(check.replacedVolumes(shop.state()));
+        VolumeSurvey survey = new VolumeSurvey(volumes,
+                copies.stream().filter(copy -> volumes.contains(copy.content().getVolume())).toList(), silent);
+        shop.decide(VolumeAdoption.extend(check.extend(decision, survey), check.specs(), survey));
+        shop.advance(25);
+    }
+
+    private void deploy() throws RejectedException {
+        request(new DeployStack(DeployStackRequest.newBuilder().setStack(shop.stackSpec()).build(), Map.of(),
+                shop::nextId, ""),
+                new EmptyStarts(shop.stackSpec().getServicesList().stream().map(StackService::getSpec).toList(), true));
+    }
+
+    private void update(ServiceSpec.Builder spec) throws RejectedException {
+        request(new UpdateService(ServiceChanges.request(shop.storedService("db"), spec.build()).build(),
+                ResolvedImage.NONE), new EmptyStarts(List.of(spec.build()), false));
+    }
+
+    private static void assertRefused(ThrowingCallable request, String... texts) {
+        assertThatThrownBy(request).isInstanceOf(RejectedException.class).hasMessageContainingAll(texts);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "new, '', true",
+        "new, silent, true",
+        "new, new exists, true",
+        "'old-{{.Task.Slot}}', '', true",
+        "new, old is empty, false",
+        "new, new has data, false",
+        "new, scaled to 0, false",
+        "new, elsewhere, false",
+        "new, cache, false",
+        "new, read-only, false",
+        "new, device, false"})
+    void aVolumeWithDataIsReplacedOnlyOnPurpose(String volume, String traits, boolean refused)
+            throws RejectedException {
+        define("db", "old", traits.equals("cache") ? "cache pinned" : "pinned");
+        deploy();
+        if (traits.equals("silent")) {
+            silent = Set.of("n1");
+        } else {
+            has("n1", "old", traits.equals("old is empty"));
+        }
+        if (traits.startsWith("new")) {
+            has("n1", "new", traits.equals("new exists"));
+        } else if (traits.equals("scaled to 0")) {
+            shop.updateManually("db", StackScenario.replicas(0));
+        }
+        define("db", volume, traits);
+
+        if (refused) {
+            assertRefused(this::deploy, "in place of old, which has data on n1", "'mure service scale shop_db=0'");
+        } else {
+            deploy();
+            assertThat(shop.spec("db").getTask().getContainer().getMounts(0).getSource()).isEqualTo(volume);
+        }
+    }
+
+    @Test
+    void aSidecarFollowsTheStoppedDatabaseAndBothMayReturn() throws RejectedException {
+        define("db", "old", "");
+        define("sidecar", "old", "");
+        deploy();
+        has("n1", "old", false);
+        shop.updateManually("db", StackScenario.replicas(0));
+        define("db", "new", "");
+        define("sidecar", "new", "");
+        deploy();
+
+        has("n1", "new", false);
+        define("db", "old", "");
+        define("sidecar", "old", "");
+        deploy();
+        assertThat(shop.state().tasks()).filteredOn(TaskStates::isRunning).hasSize(2);
+    }
+
+    @Test
+    void anExternalVolumeMustExistOnlyAtItsFirstUse() throws RejectedException {
+        define("db", "data-{{.Task.Slot}}", "external");
+        assertRefused(this::deploy, "external volume data-1 of service shop_db", "'docker volume create data-1'");
+        silent = Set.of("n2");
+        assertRefused(this::deploy, "was found on no node (no response from n2)");
+
+        has("n1", "data-1", true);
+        deploy();
+        update(StackScenario.replicas(2).apply(shop.spec("db").toBuilder()));
+        assertThat(shop.state().tasks()).filteredOn(TaskStates::isRunning).hasSize(2);
+    }
+
+    @Test
+    void aMountThatIsAddedByHandIsNotExternal() throws RejectedException {
+        define("db", "data", "");
+        deploy();
+        ServiceSpec.Builder spec = shop.spec("db").toBuilder();
+        Mount.Builder added =
+                spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource("more").setTarget("/more");
+
+        added.getVolumeOptionsBuilder(); // As 'docker stack deploy' sends an external volume.
+        assertRefused(() -> update(spec), "external volume more");
+        added.clearVolumeOptions();
+        update(spec);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pinned elsewhere", "pinned cache"})
+    void aConstraintIgnoresDataOnlyOnPurpose(String traits) throws RejectedException {
+        has("n2", "data", false);
+        define("db", "data", "pinned");
+        assertRefused(this::deploy, "the data that volume data has on n2", "volume-elsewhere");
+
+        define("db", "data", traits);
+        deploy();
+        assertThat(shop.state().tasks()).filteredOn(TaskStates::isRunning).map(Task::getNodeId).containsExactly("n1");
+    }
+
+    @Test
+    void aConstraintDoesNotDrawAWaitingTaskAwayFromFoundData() throws RejectedException {
+        shop.cluster.availability("n2", Node.Availability.DRAIN);
+        has("n2", "data", false);
+        define("db", "data", "");
+        deploy();
+
+        define("db", "data", "pinned");
+        assertRefused(this::deploy, "the data that volume data has on n2");
+    }
+
+    @Test
+    void aServiceThatExcludesTheDataAlreadyMayChange() throws RejectedException {
+        shop.cluster.availability("n1", Node.Availability.DRAIN);
+        define("db", "data", "pinned");
+        deploy();
+        has("n2", "data", false);
+        ServiceSpec.Builder spec = shop.spec("db").toBuilder();
+        spec.getTaskBuilder().getContainerBuilder().setImage("db:2");
+
+        update(spec);
+
+        assertThat(shop.storedService("db").getRevision()).isEqualTo(2);
+    }
+}

@@ -39,11 +39,14 @@ final class BackupJob {
         this.reader = reader;
     }
 
-    /** Holds no turn during the {@code before} command, so that a hung one delays no other volume. */
+    /**
+     * Holds no turn during the {@code before} command, so that a hung one delays no other volume. Nor does it hold one
+     * while it waits for its group, whose other volumes may need the turn.
+     */
     VolumeResult.Builder run() throws IOException, InterruptedException {
         // The first copy comes before the command, so that a dump is not much older than its snapshot.
         Mirror mirror = store.mirror(volume);
-        if (mirror.mark().isEmpty()) {
+        if (mirror.mark().isEmpty() || order.hasGroup()) {
             store.inTurn(this::catchUpMakingRoom);
         }
         VolumeFrame before = reader.runBefore();
@@ -51,29 +54,44 @@ final class BackupJob {
         if (!before.getBeforeWarning().isEmpty()) {
             result.addWarnings(before.getBeforeWarning());
         }
-        store.inTurn(() -> {
-            catchUpMakingRoom();
-            // Without its command, a backup is consistent only if the tasks stay stopped.
-            VolumeReader.Pass last = reader
-                    .pass(before.hasFinished() ? VolumePassRequest.Kind.PAUSED : VolumePassRequest.Kind.STOPPED);
-            result.setPause(ProtoTime.toProto(last.pause()));
-            VolumeSnapshot snapshot = VolumeSnapshot.newBuilder()
-                    .setTime(ProtoTime.toTimestamp(last.time()))
-                    .setSizeBytes(TreeSize.of(mirror.data(), ToolProcess.Check.NONE).getSizeBytes())
-                    .setSeries(order.getSeries())
-                    .setManual(order.getManual())
-                    .setStartedEmpty(order.getStartedEmpty())
-                    .setUnpaused(last.changing())
-                    .setBeforeFailed(!beforeError.isEmpty())
-                    .build();
-            for (BackupRepository repository : order.getRepositoriesList()) {
-                result.addSnapshots(backUpTo(repository, mirror, snapshot));
-            }
-        });
+        if (order.hasGroup()) {
+            // The others' mirrors would get old while this one waited for a turn.
+            VolumeSnapshot snapshot = copyOneMoment(mirror, before);
+            store.inTurn(() -> save(mirror, snapshot));
+        } else {
+            store.inTurn(() -> save(mirror, copyOneMoment(mirror, before)));
+        }
         if (!beforeError.isEmpty()) {
             result.setError(beforeError + "; the snapshot may lack its output, so no older one was removed");
         }
         return result;
+    }
+
+    /** Brings the mirror to the state of one moment, and describes its snapshot. */
+    private VolumeSnapshot copyOneMoment(Mirror mirror, VolumeFrame before) throws IOException, InterruptedException {
+        catchUpMakingRoom();
+        // Without its command, a backup is consistent only if the tasks stay stopped.
+        VolumeReader.Pass last =
+                reader.pass(before.hasFinished() ? VolumePassRequest.Kind.PAUSED : VolumePassRequest.Kind.STOPPED);
+        result.setPause(ProtoTime.toProto(last.pause()));
+        return VolumeSnapshot.newBuilder()
+                .setTime(ProtoTime.toTimestamp(last.time()))
+                .setSizeBytes(TreeSize.of(mirror.data(), ToolProcess.Check.NONE).getSizeBytes())
+                .setSeries(order.getSeries())
+                .setManual(order.getManual())
+                .setStartedEmpty(order.getStartedEmpty())
+                .setUnpaused(last.changing())
+                .setBeforeFailed(!beforeError.isEmpty())
+                .setMoment(last.moment())
+                .addAllGroupVolumes(order.getGroup().getVolumesList())
+                .addAllJoinedVolumes(order.getGroup().getJoinedVolumesList())
+                .build();
+    }
+
+    private void save(Mirror mirror, VolumeSnapshot snapshot) throws InterruptedException {
+        for (BackupRepository repository : order.getRepositoriesList()) {
+            result.addSnapshots(backUpTo(repository, mirror, snapshot));
+        }
     }
 
     private void catchUpMakingRoom() throws IOException, InterruptedException {
@@ -184,6 +202,8 @@ final class BackupJob {
     }
 
     private List<VolumeSnapshot> expired(List<VolumeSnapshot> series) {
-        return beforeError.isEmpty() ? Retention.expired(series, order.getKeep(), Instant.now()) : List.of();
+        return beforeError.isEmpty()
+                ? Retention.expired(series, order.getKeep(), order.getCompleteMoment(), Instant.now())
+                : List.of();
     }
 }

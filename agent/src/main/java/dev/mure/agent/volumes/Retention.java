@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Decides which snapshots of a series to delete. The counts mean what they do in {@code restic forget} 0.14, which
@@ -24,20 +25,35 @@ final class Retention {
 
     private static final Duration KEPT_AFTER_SHRINKING = Duration.ofDays(30);
 
+    /**
+     * The reason for a snapshot. Each is counted separately, so that the frequent schedule of one volume does not
+     * displace the snapshots that another in its group takes rarely.
+     */
+    private record Occasion(boolean manual, List<String> joinedVolumes) {
+
+        static Occasion of(VolumeSnapshot snapshot) {
+            return new Occasion(snapshot.getManual(),
+                    snapshot.getManual() ? List.of() : List.copyOf(snapshot.getJoinedVolumesList()));
+        }
+    }
+
     private Retention() {}
 
     /**
      * Returns the snapshots that nothing keeps. An empty retention keeps all.
      *
      * @param series oldest first
+     * @param completeMoment the last moment to which the volume's whole group can be restored; empty if there is none
      */
-    static List<VolumeSnapshot> expired(List<VolumeSnapshot> series, BackupRetention keep, Instant now) {
+    static List<VolumeSnapshot> expired(List<VolumeSnapshot> series, BackupRetention keep, String completeMoment,
+            Instant now) {
         if (keep.equals(BackupRetention.getDefaultInstance())) {
             return List.of();
         }
         Set<VolumeSnapshot> kept = new HashSet<>();
-        for (boolean manual : List.of(false, true)) {
-            List<VolumeSnapshot> group = series.stream().filter(snapshot -> snapshot.getManual() == manual).toList();
+        series.stream().filter(snapshot -> !completeMoment.isEmpty() && snapshot.getMoment().equals(completeMoment))
+                .forEach(kept::add);
+        for (List<VolumeSnapshot> group : series.stream().collect(Collectors.groupingBy(Occasion::of)).values()) {
             kept.addAll(select(group, keep));
             // A snapshot with a failed dump displaces no sound one.
             kept.addAll(select(group.stream().filter(snapshot -> !snapshot.getBeforeFailed()).toList(), keep));

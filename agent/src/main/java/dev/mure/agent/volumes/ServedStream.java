@@ -1,13 +1,9 @@
 package dev.mure.agent.volumes;
 
-import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
-import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.VolumeHost.VolumeUser;
 import dev.mure.features.ProtoTime;
-import dev.mure.node.Deadline;
 import dev.mure.node.DurableFiles;
-import dev.mure.node.template.GoDuration;
 import dev.mure.v1.VolumeFrame;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumePassRequest;
@@ -21,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** The source's side of one admitted volume stream. */
 final class ServedStream {
@@ -46,15 +41,17 @@ final class ServedStream {
 
     private final VolumeDirectories volumes;
     private final BackupStore backups;
+    private final GroupBarriers barriers;
     private final VolumeSettings settings;
     private final VolumeOrder order;
     private final VolumeChannel channel;
 
-    ServedStream(VolumeDirectories volumes, BackupStore backups, VolumeSettings settings, VolumeOrder order,
-            VolumeChannel channel) {
+    ServedStream(VolumeDirectories volumes, BackupStore backups, GroupBarriers barriers, VolumeSettings settings,
+            VolumeOrder order, VolumeChannel channel) {
         this.settings = settings;
         this.volumes = volumes;
         this.backups = backups;
+        this.barriers = barriers;
         this.order = order;
         this.channel = channel;
     }
@@ -62,20 +59,28 @@ final class ServedStream {
     void run(BeforeCommand before) throws IOException, ContainerRuntimeException, InterruptedException {
         VolumeFrame request = channel.receive(VolumeFrame.KindCase.PASS, VolumeFrame.KindCase.BEFORE);
         Path data = served();
+        channel.send(request.hasPass()
+                ? VolumeFrame.newBuilder().setFinished(ProtoTime.toProto(pass(data, request.getPass())))
+                : prepare(before, request.getAcceptsFailedPipe()));
+    }
+
+    /** Runs the order's command, in step with the other volumes of its group. Returns the response. */
+    private VolumeFrame.Builder prepare(BeforeCommand before, boolean checkPipes)
+            throws IOException, ContainerRuntimeException, InterruptedException {
+        barriers.await(order, GroupBarriers.Stage.COPIED, channel::requireOpen);
         VolumeFrame.Builder response = VolumeFrame.newBuilder().setFinished(ProtoTime.toProto(Duration.ZERO));
-        if (request.hasPass()) {
-            response.setFinished(ProtoTime.toProto(pass(data, request.getPass())));
-        } else if (order.getServe().getBeforeCount() > 0) {
-            List<VolumeUser> tasks = tasks();
+        if (order.getServe().getBeforeCount() > 0) {
+            List<VolumeUser> tasks = volumes.tasks(order.getVolume());
             if (tasks.isEmpty()) {
-                channel.send(VolumeFrame.newBuilder().setBeforeSkipped(true));
-                return;
+                response.setBeforeSkipped(true);
+            } else {
+                BeforeCommand.Report report =
+                        before.run(order.getServe().getBeforeList(), checkPipes, tasks, channel::requireOpen);
+                response.setBeforeError(report.error()).setBeforeWarning(report.warning());
             }
-            BeforeCommand.Report report = before.run(order.getServe().getBeforeList(), request.getAcceptsFailedPipe(),
-                    tasks, channel::requireOpen);
-            response.setBeforeError(report.error()).setBeforeWarning(report.warning());
         }
-        channel.send(response);
+        barriers.await(order, GroupBarriers.Stage.PREPARED, channel::requireOpen);
+        return response;
     }
 
     private Path served() throws IOException, ContainerRuntimeException, InterruptedException {
@@ -102,26 +107,23 @@ final class ServedStream {
         Optional<Instant> since = request.getMark().isEmpty()
                 ? Optional.empty()
                 : Optional.of(since(request.getMark(), identity, Instant.now()));
-        Duration limit = ProtoTime.toDuration(order.getServe().getMaxPause());
         Duration pause = Duration.ZERO;
         switch (request.getKind()) {
-            case LIVE -> transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
+            case LIVE -> transferChanging(data, started, since);
             case STOPPED -> {
                 requireUnused();
-                transferUnchanged(data, started, since, ToolProcess.Check.NONE);
+                if (order.getServe().getGroupId().isEmpty()) {
+                    transferUnchanged(data, started, since, Instant.now(), ToolProcess.Check.NONE);
+                } else {
+                    pause = transferPaused(data, started, since);
+                }
                 requireUnused();
             }
             case PAUSED -> {
-                if (limit.isPositive()) {
-                    volumes.pauseLock().lockInterruptibly();
-                    try {
-                        channel.requireOpen();
-                        pause = transferPaused(data, started, since, limit);
-                    } finally {
-                        volumes.pauseLock().unlock();
-                    }
+                if (ProtoTime.toDuration(order.getServe().getMaxPause()).isPositive()) {
+                    pause = transferPaused(data, started, since);
                 } else {
-                    transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
+                    transferChanging(data, started, since);
                 }
             }
             case KIND_UNSPECIFIED, UNRECOGNIZED -> throw VolumeException.permanent("its agent is too old for the pass");
@@ -140,45 +142,35 @@ final class ServedStream {
         return time.isAfter(now) ? Instant.EPOCH : time;
     }
 
-    private Duration transferPaused(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
-            Duration limit) throws IOException, ContainerRuntimeException, InterruptedException {
-        // Whoever has paused a task already resumes it.
-        List<ContainerRef> running =
-                tasks().stream().filter(task -> !task.paused()).map(VolumeUser::container).toList();
-        if (running.isEmpty()) {
-            transferUnchanged(data, started, since, ToolProcess.Check.NONE);
-            return Duration.ZERO;
-        }
-        // The guard resumes the tasks up to a tenth of the limit early.
-        Deadline nearLimit = Deadline.after(limit.minus(limit.dividedBy(10)));
-        Supplier<VolumeException> ended = () -> nearLimit.isExpired()
-                ? VolumeException.permanent("the pause ended before the copy; its limit is " + GoDuration.format(limit)
-                        + ", and changing files take 3 to 5 s per GB: use 0 with a --backup-before dump, or raise"
-                        + " --backup-max-pause")
-                : VolumeException.retryable(
-                        "a task on volume " + order.getVolume() + " was stopped or resumed during the pause");
-        Path record = volumes.recordPause(running);
-        try (ContainerPause pause = volumes.host().pause(running, limit)) {
-            try {
-                transferUnchanged(data, started, since, () -> {
-                    if (pause.isOver()) {
-                        throw ended.get();
-                    }
-                });
-            } catch (VolumeException e) {
-                throw pause.end().isEmpty() ? ended.get() : e; // The end of the pause explains a change.
-            }
-            return pause.end().orElseThrow(ended);
+    private void transferChanging(Path data, VolumePassStarted.Builder started, Optional<Instant> since)
+            throws IOException, InterruptedException {
+        transfer(data, started.setChanging(true).setTime(ProtoTime.toTimestamp(Instant.now())), since,
+                ToolProcess.Check.NONE);
+    }
+
+    private Duration transferPaused(Path data, VolumePassStarted.Builder started, Optional<Instant> since)
+            throws IOException, InterruptedException {
+        SharedPause pause = barriers.awaitPause(order, channel::requireOpen);
+        Optional<VolumeException> failure = Optional.empty();
+        try {
+            SharedPause.Moment moment = pause.awaitBeginning(channel::requireOpen);
+            transferUnchanged(data, started.setMoment(moment.id()), since, moment.time(), moment.lasts());
+        } catch (VolumeException e) {
+            failure = Optional.of(e);
         } finally {
-            Files.deleteIfExists(record);
+            pause.release();
         }
+        Duration duration = pause.awaitEnd(); // An early end of the pause explains a change.
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+        return duration;
     }
 
     /** Fails if anything wrote meanwhile, such as a short job, a container that is no task, or a process of the host. */
-    private void transferUnchanged(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
+    private void transferUnchanged(Path data, VolumePassStarted.Builder started, Optional<Instant> since, Instant began,
             ToolProcess.Check check) throws IOException, InterruptedException {
-        Instant began = Instant.now();
-        transfer(data, started, since, check);
+        transfer(data, started.setTime(ProtoTime.toTimestamp(began)), since, check);
         // Later times are from before the clock was set back.
         Instant horizon = Instant.now().plus(Duration.ofMinutes(10));
         try (ToolProcess find = ToolProcess.start(data, List.of("find", ".", "-xdev", "-newerct", began.toString(), "!",
@@ -197,10 +189,11 @@ final class ServedStream {
 
     private void transfer(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
             ToolProcess.Check check) throws IOException, InterruptedException {
-        channel.send(VolumeFrame.newBuilder().setStarted(started.setTime(ProtoTime.toTimestamp(Instant.now()))));
+        channel.send(VolumeFrame.newBuilder().setStarted(started));
         List<String> command = new ArrayList<>(List.of("find", ".", "-xdev", "-ignore_readdir_race", "-mindepth", "1",
                 "-type", "d", "-printf", "%i %p\\0"));
-        since.ifPresent(time -> command.addAll(List.of("-o", "-type", "f", "-newerct", time.toString(), "-print0")));
+        since.ifPresent(time -> command.addAll(List.of("-o", "-type", "f", "-newerct", time.toString(), "-print0",
+                "-size", "+1M", "-printf", "size=%s,%b %p\\0")));
         try (ToolProcess find = ToolProcess.start(data, command)) {
             int _ = ToolProcess.await(channel.sendOutput(find), check);
         }
@@ -223,10 +216,5 @@ final class ServedStream {
         if (!order.getServe().getMirror() && !order.getServe().hasRepositoryNumber()) {
             volumes.requireUnused(order.getVolume());
         }
-    }
-
-    private List<VolumeUser> tasks() throws ContainerRuntimeException, InterruptedException {
-        return volumes.host().users(order.getVolume()).stream()
-                .filter(user -> user.nodeId().equals(volumes.nodeId())).toList();
     }
 }

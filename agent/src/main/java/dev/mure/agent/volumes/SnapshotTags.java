@@ -14,6 +14,10 @@ final class SnapshotTags {
 
     private static final String SIZE = "size=";
     private static final String SERIES = "series=";
+    private static final String MOMENT = "moment=";
+    private static final String GROUP = "group=";
+    private static final String JOINED = "joined=";
+    private static final String VOLUME_NAME = "[\\w.-]{1,255}";
     private static final String MANUAL = "manual";
     private static final String UNPAUSED = "unpaused";
     private static final String BEFORE_FAILED = "before-failed";
@@ -35,6 +39,11 @@ final class SnapshotTags {
         if (snapshot.getStartedEmpty()) {
             tags.add(STARTED_EMPTY);
         }
+        if (!snapshot.getMoment().isEmpty()) {
+            tags.add(MOMENT + snapshot.getMoment());
+        }
+        snapshot.getGroupVolumesList().forEach(volume -> tags.add(GROUP + volume));
+        snapshot.getJoinedVolumesList().forEach(volume -> tags.add(JOINED + volume));
         return tags;
     }
 
@@ -55,6 +64,12 @@ final class SnapshotTags {
                 snapshot.setSizeBytes(Long.parseLong(tag.substring(SIZE.length())));
             } else if (tag.matches(SERIES + "[\\w-]{1,100}")) {
                 snapshot.setSeries(tag.substring(SERIES.length()));
+            } else if (tag.matches(MOMENT + "[\\w-]{1,100}")) {
+                snapshot.setMoment(tag.substring(MOMENT.length()));
+            } else if (tag.matches(GROUP + VOLUME_NAME)) {
+                snapshot.addGroupVolumes(tag.substring(GROUP.length()));
+            } else if (tag.matches(JOINED + VOLUME_NAME)) {
+                snapshot.addJoinedVolumes(tag.substring(JOINED.length()));
             }
         }
         return snapshot;

@@ -109,6 +109,11 @@ final class VolumeDirectories {
         return nodeId + "/" + VolumeMarker.read(data).generation() + "/" + Mirror.inode(data);
     }
 
+    /** Returns this node's tasks that can write to the volume. */
+    List<VolumeUser> tasks(String volume) throws ContainerRuntimeException, InterruptedException {
+        return host.users(volume).stream().filter(user -> user.nodeId().equals(nodeId)).toList();
+    }
+
     void requireUnused(String volume) throws VolumeException, ContainerRuntimeException, InterruptedException {
         List<VolumeUser> users = host.users(volume);
         if (!users.isEmpty()) {

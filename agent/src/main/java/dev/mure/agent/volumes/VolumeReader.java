@@ -68,8 +68,9 @@ final class VolumeReader {
      *
      * @param time the moment at which the source began the pass
      * @param changing true if the tasks were free to write meanwhile
+     * @param moment identifies the pause of a group; empty without one
      */
-    record Pass(long changedBytes, Duration duration, Instant time, Duration pause, boolean changing) {}
+    record Pass(long changedBytes, Duration duration, Instant time, Duration pause, boolean changing, String moment) {}
 
     VolumeReader(AgentVolumes.Dialer dialer, VolumeSettings settings, VolumeOrder order, VolumeSource source,
             Mirror mirror, Consumer<TransferProgress> progress) {
@@ -85,7 +86,7 @@ final class VolumeReader {
         this.progress = progress;
     }
 
-    /** Has the source run the backup's {@code before} command, if there is one. Returns its response. */
+    /** Has the source run the backup's {@code before} command, if there is one, and wait for its group. */
     VolumeFrame runBefore() throws IOException, InterruptedException {
         try (VolumeChannel channel = connect()) {
             channel.send(VolumeFrame.newBuilder().setBefore(true).setAcceptsFailedPipe(true));
@@ -127,7 +128,7 @@ final class VolumeReader {
                 mirror.setMark(started.getMark());
             }
             return new Pass(changedBytes, Duration.ofNanos(System.nanoTime() - began),
-                    ProtoTime.toInstant(started.getTime()), pause, started.getChanging());
+                    ProtoTime.toInstant(started.getTime()), pause, started.getChanging(), started.getMoment());
         }
     }
 

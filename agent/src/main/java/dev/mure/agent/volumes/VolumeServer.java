@@ -23,6 +23,7 @@ final class VolumeServer {
     private final VolumeDirectories volumes;
     private final BackupStore backups;
     private final BeforeCommand before;
+    private final GroupBarriers barriers;
     private final VolumeSettings settings;
     private final ToolProcess.Check supported;
 
@@ -38,6 +39,7 @@ final class VolumeServer {
         this.volumes = volumes;
         this.backups = backups;
         this.before = before;
+        this.barriers = new GroupBarriers(volumes);
         this.settings = settings;
         this.supported = supported;
     }
@@ -54,6 +56,7 @@ final class VolumeServer {
                 admitted.thread().interrupt();
             }
         }
+        barriers.apply(orders);
     }
 
     private static boolean allows(VolumeOrder order, String nodeId, String operationId, String volume) {
@@ -102,7 +105,7 @@ final class VolumeServer {
             try {
                 supported.run();
                 VolumeOrderRunner.requireValidName(order.getVolume());
-                new ServedStream(volumes, backups, settings, order, channel).run(before);
+                new ServedStream(volumes, backups, barriers, settings, order, channel).run(before);
             } catch (IOException | ContainerRuntimeException e) {
                 log.info("Volume {}: not served: {}", order.getVolume(), VolumeException.of(e).reason());
                 channel.fail(VolumeException.of(e));

@@ -19,7 +19,8 @@ class RetentionTest {
 
     /**
      * A snapshot is its hour since a Monday, followed by {@code m} if it is manual, {@code f} if its command has failed,
-     * and {@code e} if the volume was empty.
+     * {@code e} if the volume was empty, {@code j} if only another volume was due, and {@code c} if it is the last that
+     * its whole group has.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -36,6 +37,8 @@ class RetentionTest {
             wipe       | last: 1               | 1 2 3e 4e 5e          | 722  | 2 3e 5e
             refilled   | last: 1               | 1m 2e 3 4             | 4    | 1m 2e 4
             month over | last: 1               | 2 3e 5e               | 723  | 5e
+            joined     | last: 2               | 1 2j 3 4j 5j 6j       | 6    | 1 3 5j 6j
+            complete   | last: 1               | 1 2c 3 4              | 4    | 2c 4
             """)
     void keeps(String name, String counts, String taken, int nowHour, String kept) throws Exception {
         List<VolumeSnapshot> series = new ArrayList<>();
@@ -43,10 +46,13 @@ class RetentionTest {
             series.add(VolumeSnapshot.newBuilder().setId(id)
                     .setTime(ProtoTime.toTimestamp(hour(Integer.parseInt(id.replaceAll("[a-z]", "")))))
                     .setManual(id.endsWith("m")).setBeforeFailed(id.endsWith("f"))
+                    .addAllJoinedVolumes(id.endsWith("j") ? List.of("db") : List.of())
+                    .setMoment(id.endsWith("c") ? "complete" : "")
                     .setSizeBytes(id.endsWith("e") ? 99 : 1000).build());
         }
 
-        series.removeAll(Retention.expired(series, TextFormat.parse(counts, BackupRetention.class), hour(nowHour)));
+        series.removeAll(Retention.expired(series, TextFormat.parse(counts, BackupRetention.class),
+                taken.contains("c") ? "complete" : "", hour(nowHour)));
 
         assertThat(series).as(name).map(VolumeSnapshot::getId).containsExactly(kept.split(" "));
     }

@@ -151,23 +151,33 @@ class VolumePauseTest extends VolumeTestBase {
     }
 
     @Test
-    void twoVolumesOfOneTaskAreBackedUpTogether() throws Exception {
+    void twoVolumesOfOneTaskShowOneMoment() throws Exception {
         require(InstalledTool.restic(searchPath).problem());
         engine.docker("rm", "-f", task.id());
         task = new ContainerRef("task", engine.docker("run", "-d", "--label", "dev.mure.node=source", "-v", "db:/data",
                 "-v", "wal:/wal", PrivateEngine.IMAGE, "sh", "-c", WRITER.replace("/data/z", "/wal/z")).strip());
         AgentNode source = node("source", runtime);
         AgentNode keeper = node("keeper");
-        VolumeOrder serve = serve(keeper, TIMEOUT, "sh", "-c", ":");
-        source.apply(serve, serve.toBuilder().setId("serve-wal").setVolume("wal").build());
+        AgentNode otherKeeper = node("other");
+        VolumeOrder.Builder serveData = serve(keeper, TIMEOUT, "sleep", "1").toBuilder();
+        VolumeOrder.Builder serveLog = serve(otherKeeper, TIMEOUT).toBuilder().setVolume("wal");
+        List.of(serveData, serveLog).forEach(order -> order.getServeBuilder().setGroupId("group"));
+        source.apply(serveData.build(), serveLog.build());
         VolumeOrder wal = backup(source).toBuilder().setVolume("wal").build();
 
-        keeper.succeed(backup(source), wal);
+        otherKeeper.apply(wal);
+        keeper.succeed(backup(source));
 
-        assertThat(keeper.result(wal).getError()).isEmpty();
+        assertThat(otherKeeper.result(wal).getError()).isEmpty();
+        assertThat(lastCount("keeper/volumes/cluster/db/mirror/data/a")
+                - lastCount("other/volumes/cluster/wal/mirror/data/z")).isBetween(0, 1);
         assertThat(isPaused()).isFalse();
         engine.docker("rm", "-f", task.id());
         host.delete("wal");
+    }
+
+    private int lastCount(String file) throws Exception {
+        return Integer.parseInt(Files.readAllLines(directory.resolve(file)).getLast());
     }
 
     @Test

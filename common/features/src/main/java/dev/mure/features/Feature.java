@@ -14,6 +14,7 @@ import dev.mure.v1.Network;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Route;
+import dev.mure.v1.ServeOrder;
 import dev.mure.v1.VolumeOrder;
 
 /**
@@ -55,6 +56,8 @@ public enum Feature {
     RENUMBERING(21),
     /** Leaders enforce the quota of the state. */
     STATE_QUOTA(22),
+    /** Agents copy the volumes of a group in one pause. */
+    BACKUP_GROUPS(ServeOrder.getDescriptor(), ServeOrder.GROUP_ID_FIELD_NUMBER),
     ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);
 
     private final int level;

@@ -12,6 +12,7 @@ import dev.mure.v1.RemoveNodeResponse;
 import dev.mure.v1.SoleCopy;
 import dev.mure.v1.VolumeGone;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -43,7 +44,8 @@ final class NodeRemove implements Command {
                                 RemoveNodeResponse.getDefaultInstance());
                 invocation.out().append(node).append('\n');
                 for (VolumeGone volume : removed.getVolumesList()) {
-                    invocation.err().append("mure: ").append(describeLostVolume(volume, node, release)).append('\n');
+                    invocation.err().append("mure: ")
+                            .append(describeLostVolume(volume, removed.getVolumesList(), node, release)).append('\n');
                 }
                 for (String volume : removed.getLostBackupsList()) {
                     invocation.err().append("mure: the backups of volume " + volume + " on " + node
@@ -67,16 +69,28 @@ final class NodeRemove implements Command {
         return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
+    /** Returns the backed-up volumes that a chain of tasks ties to this one, because they are restored together. */
+    private static List<String> restoredWith(VolumeGone volume, List<VolumeGone> all) {
+        List<VolumeGone> tied = new ArrayList<>(List.of(volume));
+        for (int i = 0; i < tied.size(); i++) {
+            List<String> users = tied.get(i).getUsersList();
+            tied.addAll(all.stream().filter(other -> other.getBackedUp() && !tied.contains(other)
+                    && !Collections.disjoint(users, other.getUsersList())).toList());
+        }
+        return tied.stream().map(VolumeGone::getName).sorted().toList();
+    }
+
     /**
      * Describes a volume lost with the node, for example {@code volume dbdata went with n2, with the data of db.1; …}.
      */
-    private static String describeLostVolume(VolumeGone volume, String node, boolean release) {
+    private static String describeLostVolume(VolumeGone volume, List<VolumeGone> all, String node, boolean release) {
         String message = "volume " + volume.getName() + " was lost with " + node;
         if (release && volume.getUsersCount() > 0 && (volume.getBackedUp() || !volume.getOutdatedNode().isEmpty())) {
             message += ", and " + String.join(", ", volume.getUsersList()) + " may start with an empty one";
         }
         if (volume.getBackedUp()) {
-            return message + "; 'mure volume restore " + volume.getName() + "' restores its newest backup";
+            return message + "; 'mure volume restore " + String.join(" ", restoredWith(volume, all))
+                    + "' restores its newest backup";
         }
         if (!volume.getOutdatedNode().isEmpty()) {
             return message + "; 'mure volume move --use-outdated " + volume.getName() + " " + volume.getOutdatedNode()

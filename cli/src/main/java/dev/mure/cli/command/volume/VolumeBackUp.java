@@ -20,6 +20,7 @@ import dev.mure.v1.VolumeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure volume backup}: starts a backup, and waits for its result. */
@@ -30,8 +31,8 @@ final class VolumeBackUp implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] VOLUME", "Back up a volume now.", "",
-                "Uses the settings of 'mure volume update', or else their defaults. Ctrl-C ends only the waiting;"
-                        + " 'mure volume cancel' ends the backup.")
+                "Uses the settings of 'mure volume update', or else their defaults. The other backed-up volumes of its"
+                        + " tasks are copied in the same pause. Ctrl-C ends only the waiting; 'mure volume cancel' ends the backup.")
                 .flag("-d", "--detach", "Do not wait for the result.")
                 .build();
     }
@@ -48,6 +49,39 @@ final class VolumeBackUp implements Command {
             invocation.out().append(volume).append('\n');
             return ExitCode.OK;
         }
+        Optional<Outcome> first = await(invocation, volume, number);
+        if (first.isEmpty()) {
+            return ExitCode.INTERRUPTED;
+        }
+        List<Outcome> outcomes = new ArrayList<>(List.of(first.get()));
+        for (String other : first.get().restOfGroup()) {
+            // The planner has started its run together with this one.
+            List<ScheduledRun> runs = BackupText.readVolume(invocation, other).getBackups().getStatus().getRunsList();
+            Optional<Outcome> outcome = await(invocation, other, runs.isEmpty() ? 0 : runs.getLast().getNumber());
+            if (outcome.isEmpty()) {
+                return ExitCode.INTERRUPTED;
+            }
+            outcomes.add(outcome.get());
+        }
+        return report(invocation, outcomes);
+    }
+
+    /** A run that has ended. */
+    private record Outcome(String volume, VolumeBackupsView backups, ScheduledRun run) {
+
+        List<BackupLocation> saved() {
+            return backups.getLocationsList().stream()
+                    .filter(location -> location.hasNewest() && location.getRun() == run.getNumber()).toList();
+        }
+
+        List<String> restOfGroup() {
+            return saved().stream().flatMap(location -> location.getNewest().getGroupVolumesList().stream())
+                    .filter(other -> !other.equals(volume)).distinct().toList();
+        }
+    }
+
+    /** Returns empty if the command is interrupted. */
+    private static Optional<Outcome> await(Invocation invocation, String volume, long number) {
         String shown = "";
         while (!Thread.currentThread().isInterrupted()) {
             VolumeView view = BackupText.readVolume(invocation, volume);
@@ -56,7 +90,7 @@ final class VolumeBackUp implements Command {
                     .findFirst().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                             "the backups of volume " + volume + " were turned off"));
             if (run.getState() != ScheduledRun.State.RUNNING) {
-                return report(invocation, volume, backups, run);
+                return Optional.of(new Outcome(volume, backups, run));
             }
             String status = backups.getMessage().isEmpty()
                     ? "backing up " + volume + describeRoute(view)
@@ -67,7 +101,7 @@ final class VolumeBackUp implements Command {
             }
             invocation.environment().time().sleep(POLL_INTERVAL);
         }
-        return ExitCode.INTERRUPTED;
+        return Optional.empty();
     }
 
     /** Returns, for example, {@code " from node n2 to node n3"}, without the parts that are not known yet. */
@@ -88,27 +122,25 @@ final class VolumeBackUp implements Command {
                 + (targets.isEmpty() ? "" : " to " + String.join(" and ", targets));
     }
 
-    private static ExitCode report(Invocation invocation, String volume, VolumeBackupsView backups, ScheduledRun run) {
-        boolean saved = false;
-        for (BackupLocation location : backups.getLocationsList()) {
-            if (location.hasNewest() && location.getRun() == run.getNumber()) {
-                saved = true;
-                invocation.out()
-                        .append("saved snapshot " + BackupPolicies.shortId(location.getNewest().getId()) + " of "
-                                + volume
-                                + " (" + ByteSize.format(location.getNewest().getSizeBytes()) + ") to "
-                                + BackupPolicies.describe(location) + "\n");
+    private static ExitCode report(Invocation invocation, List<Outcome> outcomes) {
+        for (Outcome outcome : outcomes) {
+            for (BackupLocation location : outcome.saved()) {
+                invocation.out().append("saved snapshot " + BackupPolicies.shortId(location.getNewest().getId())
+                        + " of " + outcome.volume + " (" + ByteSize.format(location.getNewest().getSizeBytes())
+                        + ") to " + BackupPolicies.describe(location) + "\n");
             }
         }
-        long pause = ProtoTime.toDuration(backups.getPause()).toMillis();
-        if (saved && pause > 0) {
+        long pause = ProtoTime.toDuration(outcomes.getFirst().backups.getPause()).toMillis();
+        if (!outcomes.getFirst().saved().isEmpty() && pause > 0) {
             invocation.out().append("its tasks were paused for " + GoDuration.formatMillis(pause) + "\n");
         }
-        invocation.warn(backups.getWarningsList());
-        if (run.getState() != ScheduledRun.State.SUCCEEDED) {
-            throw new CommandException(ExitCode.FAILURE,
-                    "the backup of volume " + volume + " failed: " + run.getError()
-                            + (backups.getProblem().getDamaged() ? "; the next backup starts a new repository" : ""));
+        outcomes.forEach(outcome -> invocation.warn(outcome.backups.getWarningsList()));
+        for (Outcome outcome : outcomes) {
+            if (outcome.run.getState() != ScheduledRun.State.SUCCEEDED) {
+                boolean damaged = outcome.backups.getProblem().getDamaged();
+                throw new CommandException(ExitCode.FAILURE, "the backup of volume " + outcome.volume + " failed: "
+                        + outcome.run.getError() + (damaged ? "; the next backup starts a new repository" : ""));
+            }
         }
         return ExitCode.OK;
     }

@@ -26,10 +26,12 @@ final class VolumeRestoreCommand implements Command {
                 "Their tasks stop once the snapshots are extracted, and start again on them. Replaced data is kept."
                         + " Ctrl-C ends only the command; 'mure volume cancel' cancels the restore.")
                 .list("--snapshot", "ID",
-                        "The snapshot, as 'mure volume backups' lists it (default: the newest). One per volume.")
+                        "The snapshot, as 'mure volume backups' lists it (default: the newest). A task's other volumes"
+                                + " return to its moment, unless each is given one.")
                 .value("--node", "NODE", "The node to restore on (default: the volume's, or another if that is lost).")
                 .value("--as", "NAME", "Restore into a new volume, for example to test the backup."))
                 .flag("--force", "Restore although the volume's node is down; its task there stops when it returns.")
+                .flag("--alone", "Restore the volumes without the others that are backed up together with them.")
                 .flag("-d", "--detach", "Do not wait for the restore.")
                 .build();
     }
@@ -44,7 +46,8 @@ final class VolumeRestoreCommand implements Command {
                 .addAllFurtherVolumes(volumes.subList(1, volumes.size()))
                 .setNode(requireText("--node", flags.value("--node")))
                 .setNewVolume(requireText("--as", flags.value("--as")))
-                .setForce(flags.isSet("--force"));
+                .setForce(flags.isSet("--force"))
+                .setAlone(flags.isSet("--alone"));
         for (String snapshot : snapshots) {
             if (request.getSnapshot().isEmpty() || volumes.size() == 1) {
                 request.setSnapshot(requireText("--snapshot", snapshot));

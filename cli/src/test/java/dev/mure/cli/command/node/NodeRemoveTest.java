@@ -57,6 +57,16 @@ class NodeRemoveTest extends TestWithManager {
     }
 
     @Test
+    void restoresTheVolumesOfATaskWithOneCommand() {
+        manager.respond("RemoveNode", RemoveNodeResponse.newBuilder()
+                .addVolumes(VolumeGone.newBuilder().setName("a").setBackedUp(true).addUsers("db.1"))
+                .addVolumes(VolumeGone.newBuilder().setName("b").setBackedUp(true).addUsers("db.1"))
+                .addVolumes(VolumeGone.newBuilder().setName("c").setBackedUp(true).addUsers("web.1")).build());
+        assertThat(mure("node", "rm", "n1").err().lines().map(line -> line.split("'", -1)[1]))
+                .containsExactly("mure volume restore a b", "mure volume restore a b", "mure volume restore c");
+    }
+
+    @Test
     void namesLostBackupsAndImages() {
         manager.respond("RemoveNode", RemoveNodeResponse.newBuilder().addLostBackups("a")
                 .addLost(SoleCopy.newBuilder().setKind(SoleCopy.Kind.BACKUPS).setName("a"))

@@ -82,6 +82,29 @@ class VolumeBackupCommandsTest {
     }
 
     @Test
+    void backupReportsTheWholeGroupAndFailsWithAnyOfIt() throws IOException {
+        manager.close();
+        manager = StubHttpManager.onTcp().respond("BackUpVolume", BackUpVolumeResponse.newBuilder().setRun(7).build())
+                .respond("ListVolumes", TextFormat.parse("""
+                        volumes { volume { name: 'data' } backups { status { runs { number: 7 state: SUCCEEDED } }
+                          locations { node_id: 'b' node_name: 'n2' run: 7
+                            newest { id: 'aa' size_bytes: 1024 group_volumes: ['data', 'wal'] } }
+                        } }
+                        """, ListVolumesResponse.class))
+                .respond("ListVolumes", TextFormat.parse("""
+                        volumes { volume { name: 'wal' } backups {
+                          status { runs { number: 3 state: FAILED error: 'denied' } }
+                        } }
+                        """, ListVolumesResponse.class));
+
+        CliRun run = CliRun.of(manager, "volume", "backup", "data");
+
+        assertThat(run.out()).isEqualTo("saved snapshot aa of data (1KiB) to node n2\n");
+        assertThat(run.err()).contains("the backup of volume wal failed: denied");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+    }
+
+    @Test
     void verifyFailsForARepositoryThatItCouldNotRead() throws IOException {
         manager.close();
         manager =

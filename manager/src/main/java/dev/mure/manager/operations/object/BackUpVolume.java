@@ -29,7 +29,7 @@ public record BackUpVolume(String volume) implements Decision<BackUpVolumeRespon
         VolumeViews.find(pending, volume);
         NamedObject.Builder record = BackupRecords.findOrCreate(pending, volume).toBuilder();
         VolumeBackups.Builder backups = record.getVolumeBackupsBuilder();
-        if (backups.getRun().getReplacesLost()) {
+        if (backups.getRun().getReplacesLost() || backups.getRun().getJoined()) {
             // The user could not know of that run, so the requested one takes its place.
             backups.clearRun();
         } else if (ScheduledRuns.isRunning(backups.getStatus())) {

@@ -20,6 +20,7 @@ import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeMove;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Cancels the move or restore of a volume, whose tasks the planner then withdraws, or else its backup. */
 public record CancelVolumeMove(String name) implements Decision<CancelVolumeMoveResponse> {
@@ -30,8 +31,10 @@ public record CancelVolumeMove(String name) implements Decision<CancelVolumeMove
     public DecisionResult<CancelVolumeMoveResponse> decide(ClusterState pending, long nowMillis)
             throws RejectedException {
         Optional<NamedObject> move = VolumeMoves.active(pending, name);
-        NamedObject cancelled = move.isPresent() ? cancelMove(pending, move.get()) : cancelBackup(pending, nowMillis);
-        List<Mutation> mutations = List.of(Mutation.newBuilder().setPutObject(cancelled).build());
+        Stream<NamedObject> cancelled = move.isPresent()
+                ? Stream.of(cancelMove(pending, move.get()))
+                : Stream.concat(Stream.of(cancelBackup(pending, nowMillis)), cancelRestOfGroup(pending, nowMillis));
+        List<Mutation> mutations = cancelled.map(SetBackupPolicy::put).toList();
         return new DecisionResult<>(mutations, Optional.empty(),
                 CancelVolumeMoveResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
@@ -52,10 +55,7 @@ public record CancelVolumeMove(String name) implements Decision<CancelVolumeMove
     private NamedObject cancelBackup(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject current = BackupRecords.findOrCreate(pending, name);
         VolumeBackups.Builder backups = current.getVolumeBackups().toBuilder();
-        if (ScheduledRuns.isRunning(backups.getStatus())) {
-            backups.clearRun().setStatus(ScheduledRuns.end(backups.getStatus(), ScheduledRun.State.INTERRUPTED, REASON,
-                    StateTime.wallTime(pending, nowMillis)));
-        }
+        interruptRun(pending, backups, nowMillis);
         for (BackupLocation.Builder location : backups.getLocationsBuilderList()) {
             if (BackupChecks.isVerifying(location)) {
                 BackupChecks.endVerification(location, REASON);
@@ -69,5 +69,26 @@ public record CancelVolumeMove(String name) implements Decision<CancelVolumeMove
                     + ObjectLookup.formatReference(name) + " is not being moved, restored, backed up or verified");
         }
         return current.toBuilder().setVolumeBackups(backups).build();
+    }
+
+    /** The other volumes would pause the tasks all the same, and their retries would start this one's run again. */
+    private Stream<NamedObject> cancelRestOfGroup(ClusterState pending, long nowMillis) {
+        return BackupRecords.findOrCreate(pending, name).getVolumeBackups().getRun().getGroup().getVolumesList()
+                .stream()
+                .filter(volume -> !volume.equals(name))
+                .flatMap(volume -> BackupRecords.find(pending, volume).stream())
+                .filter(record -> record.getVolumeBackups().hasRun())
+                .map(record -> {
+                    NamedObject.Builder next = record.toBuilder();
+                    interruptRun(pending, next.getVolumeBackupsBuilder(), nowMillis);
+                    return next.build();
+                });
+    }
+
+    private static void interruptRun(ClusterState pending, VolumeBackups.Builder backups, long nowMillis) {
+        if (ScheduledRuns.isRunning(backups.getStatus())) {
+            backups.clearRun().setStatus(ScheduledRuns.end(backups.getStatus(), ScheduledRun.State.INTERRUPTED, REASON,
+                    StateTime.wallTime(pending, nowMillis)));
+        }
     }
 }

@@ -83,17 +83,23 @@ public record RestoreVolume(RestoreVolumeRequest request, Map<String, List<Repos
     /** @param choices by the names of the volumes that receive the data */
     private List<Mutation> start(ClusterState pending, Map<String, SnapshotChoice> choices, String nodeId,
             List<String> warnings, long nowMillis) throws RejectedException {
+        if (!request.getNewVolume().isEmpty() && !choices.isEmpty()
+                && pending.objectNamed(KindCase.VOLUME, request.getNewVolume()).isPresent()) {
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
+                    "volume " + request.getNewVolume() + " exists: give --as a new name, or remove that volume");
+        }
+        MomentChoice moment = new MomentChoice(pending, choices.values(), StateTime.wallTime(pending, nowMillis));
+        if (request.getNewVolume().isEmpty() && !request.getAlone()) {
+            moment.requireWholeGroups(volumes(request));
+        }
+        moment.requireOneMoment();
         List<Mutation> mutations = new ArrayList<>();
         int count = 0;
         for (List<String> group : RestorePlacement.groups(pending, choices.keySet(), nodeId)) {
             VolumeMove.Builder draft = VolumeMove.newBuilder().addAllVolumes(group).setAuthor(author);
             for (String name : group) {
-                if (!request.getNewVolume().isEmpty() && pending.objectNamed(KindCase.VOLUME, name).isPresent()) {
-                    throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
-                            "volume " + name + " exists: give --as a new name, or remove that volume");
-                }
                 SnapshotChoice choice = Objects.requireNonNull(choices.get(name));
-                SnapshotChoice.Copy copy = choice.choose(StateTime.wallTime(pending, nowMillis));
+                SnapshotChoice.Copy copy = moment.of(choice.volume());
                 if (draft.hasRestore()) {
                     draft.addFurtherRestores(choice.restore(copy));
                 } else {

@@ -38,7 +38,7 @@ record SnapshotChoice(String volume, List<RepositorySnapshots> repositories, Str
     record Copy(RepositorySnapshots repository, VolumeSnapshot snapshot) {}
 
     /** Returns all snapshots, newest first. Of those of one backup, a sound one in the cluster comes first. */
-    private List<Copy> all() {
+    List<Copy> all() {
         List<Copy> copies = new ArrayList<>();
         for (RepositorySnapshots repository : repositories) {
             repository.getSnapshotsList().forEach(snapshot -> copies.add(new Copy(repository, snapshot)));

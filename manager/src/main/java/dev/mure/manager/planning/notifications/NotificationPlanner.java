@@ -4,6 +4,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.storage.backups.BackupGroups;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
@@ -147,18 +148,19 @@ public final class NotificationPlanner {
                             attributes.getOrDefault("run.number", ""), attributes.getOrDefault("run.error", "")));
                 } else if (attributes.containsKey("shrank.message")) {
                     ledger.setEventIndex(event.getIndex());
-                    notices.add(shrinkage(event.getId(), attributes));
+                    notices.add(shrinkage(state, event.getId(), attributes));
                 }
             }
         }
     }
 
-    private static Explanation shrinkage(String volume, Map<String, String> attributes) {
+    private static Explanation shrinkage(ClusterState state, String volume, Map<String, String> attributes) {
         return Explanation.newBuilder().setName(volume).setCause("volume-shrank").setUrgency(Urgency.URGENCY_WAITS)
                 .setSummary(attributes.getOrDefault("shrank.message", ""))
                 .setStep("if that was not intended, restore it")
                 .setCommand("mure volume restore --snapshot "
-                        + BackupPolicies.shortId(attributes.getOrDefault("shrank.snapshot", "")) + ' ' + volume)
+                        + BackupPolicies.shortId(attributes.getOrDefault("shrank.snapshot", "")) + ' '
+                        + BackupGroups.restoreArguments(state, volume))
                 .build();
     }
 

@@ -190,7 +190,8 @@ class RestoreVolumeTest {
         complete();
         Task running = web.newest(1);
 
-        RestoreVolumeResponse response = restore(data().addFurtherVolumes("logs").setSnapshot("dd1"));
+        RestoreVolumeResponse response =
+                restore(data().addFurtherVolumes("logs").setSnapshot("dd1").addFurtherSnapshots("aa2"));
 
         assertThat(response.getWarningsList()).isEmpty();
         assertThat(List.of(response.getSnapshot().getId(), response.getFurther(0).getSnapshot().getId()))

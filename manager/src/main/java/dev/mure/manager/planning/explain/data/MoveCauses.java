@@ -4,6 +4,7 @@ import dev.mure.manager.planning.explain.cluster.UnavailableNodes;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.storage.backups.BackupGroups;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.MoveUsers;
@@ -109,16 +110,17 @@ public record MoveCauses(ClusterState state) {
         return VolumeRecords.newestOutdatedNodeId(state, volume)
                 .map(node -> new Advice(fix + "; or return to the old copy", moveCommand(volume, "", node, true)))
                 .orElseGet(() -> new Advice(fix + "; or restore a backup elsewhere",
-                        "mure volume restore --node NODE " + volume));
+                        "mure volume restore --node NODE " + BackupGroups.restoreArguments(state, volume)));
     }
 
     /** Advises on a task whose agent found another marker beside the data than expected. */
     public Advice adviseOnRefusal(Task failed) {
         ErrorReason reason = ErrorReasons.of(failed);
         String volume = ShellQuoting.quote(reason.getSubject());
+        String restore = "mure volume restore " + BackupGroups.restoreArguments(state, reason.getSubject());
         if (reason.getCode() == Code.VOLUME_MARKER_UNREADABLE) {
             return new Advice("correct that on the node; a restore replaces a corrupt marker, and keeps the data",
-                    "mure volume restore " + volume);
+                    restore);
         }
         if (reason.getCode() == Code.VOLUME_OUTDATED) {
             // Releasing alone would start it empty, although the data exists.
@@ -128,10 +130,10 @@ public record MoveCauses(ClusterState state) {
                     + "', then let it start there", "mure volume release " + volume);
         }
         if (BackupRecords.newestOutside(state, reason.getSubject(), "").isPresent()) {
-            return new Advice("restore the newest backup", "mure volume restore " + volume);
+            return new Advice("restore the newest backup", restore);
         }
         return new Advice(
-                "restore a backup with 'mure volume restore " + volume
+                "restore a backup with '" + restore
                         + "', or give up the data and start with what is there",
                 "mure volume release " + volume);
     }

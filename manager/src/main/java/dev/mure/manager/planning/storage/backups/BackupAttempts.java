@@ -31,6 +31,10 @@ import java.util.stream.Stream;
 /** Starts and ends the attempts of one volume's backup run, in a draft of its record. */
 record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder backups, long nowMillis) {
 
+    /** Long enough for the first copy of a large volume. Such a run is reported as overdue much earlier. */
+    static final Duration RUN_TIMEOUT = Duration.ofHours(12);
+    static final String SUSPENDED = "the volume is being moved or restored";
+
     private static final int MAX_ATTEMPTS = 3;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(20);
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(15);
@@ -38,6 +42,26 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
 
     boolean isInProgress() {
         return !backups.getRun().getOperationId().isEmpty();
+    }
+
+    /** Begins the time of a new run. */
+    void setDeadline() {
+        backups.clearWarnings().getRunBuilder().setDeadlineClockMillis(nowMillis + RUN_TIMEOUT.toMillis());
+    }
+
+    LostBackups lostBackups() {
+        return new LostBackups(state, volume, backups, StateTime.wallTime(state, nowMillis));
+    }
+
+    /** Returns why an attempt must not start yet. */
+    Optional<String> findWait() {
+        if (VolumeMoves.suspendsBackups(state, volume)) {
+            return Optional.of(SUSPENDED);
+        }
+        if (BackupMoves.isAnyMoving(backups)) {
+            return Optional.of("its backups are being moved");
+        }
+        return lostBackups().awaitsTask() ? Optional.of("a task is starting on the volume") : Optional.empty();
     }
 
     /** Starts an attempt, or records why none can start. */
@@ -130,7 +154,9 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
         }
         lasting.add(run.getSkipped());
         String earlier = join(run.getEarlierErrorsList(), lasting);
-        if (retried.isEmpty()) {
+        if (missedPause(run, result)) {
+            fail("it has missed the pause in which the task's other volumes were copied", true);
+        } else if (retried.isEmpty()) {
             end(earlier.isEmpty() ? ScheduledRun.State.SUCCEEDED : ScheduledRun.State.FAILED, earlier);
         } else {
             // Where this snapshot was saved, another would only displace an older one.
@@ -138,6 +164,12 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
                     .addEarlierErrors(shorten(earlier));
             fail(join(temporary, List.of()), true);
         }
+    }
+
+    private boolean missedPause(BackupRun run, VolumeResult result) {
+        return BackupGroups.ofAttempt(run).filter(group -> result.getSnapshotsList().stream()
+                .anyMatch(saved -> saved.hasSnapshot() && BackupGroups.missedPause(state, group, saved.getSnapshot())))
+                .isPresent();
     }
 
     /** Records the result of one destination, and returns its error; empty if it has none. */

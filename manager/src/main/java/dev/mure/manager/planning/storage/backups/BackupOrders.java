@@ -5,6 +5,7 @@ import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupGroup;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupMove;
 import dev.mure.v1.BackupOrder;
@@ -120,6 +121,7 @@ public final class BackupOrders {
                         .map(VolumeHolder::getGeneration).orElse(0L))
                 .setMaxPause(run.getPolicy().getMaxPause())
                 .addAllBefore(run.getPolicy().getBeforeList())
+                .setGroupId(BackupGroups.ofAttempt(run).map(BackupGroup::getId).orElse(""))
                 .build();
     }
 
@@ -129,9 +131,11 @@ public final class BackupOrders {
         BackupOrder.Builder order = BackupOrder.newBuilder()
                 .setSource(VolumeMoves.source(state, run.getSourceNodeId()))
                 .setSeries(backups.getSeries())
+                .setCompleteMoment(backups.getCompleteMoment())
                 .setManual(!backups.getStatus().getRunsList().getLast().hasDue() && !run.getReplacesLost())
                 // A move or restore raises the generation.
                 .setStartedEmpty(backups.getStartedEmpty() && serve(state, record).getGeneration() <= 1);
+        BackupGroups.ofAttempt(run).ifPresent(order::setGroup);
         // An older agent would prune protected snapshots too.
         if (checksRepositories(state, backups.getNodeId())) {
             order.setKeep(run.getPolicy().getKeep());

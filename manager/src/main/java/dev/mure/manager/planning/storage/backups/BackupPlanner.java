@@ -26,7 +26,10 @@ import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.VolumeBackups;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -37,8 +40,6 @@ import java.util.stream.Stream;
  */
 public final class BackupPlanner implements Planner {
 
-    /** Long enough for the first copy of a large volume. Such a run is reported as overdue much earlier. */
-    private static final Duration RUN_TIMEOUT = Duration.ofHours(12);
     private static final Duration OVERDUE_AFTER = Duration.ofMinutes(15);
     /** Nothing signals a step of the wall clock, so the planner looks at every full minute. */
     private static final long MAX_SLEEP_MILLIS = 60_000;
@@ -56,10 +57,18 @@ public final class BackupPlanner implements Planner {
                 || !isAffected(state, changed)) {
             return Plan.EMPTY;
         }
+        Map<String, BackupAttempts> drafts = new LinkedHashMap<>();
+        for (NamedObject record : BackupRecords.all(state)) {
+            drafts.put(record.getName(),
+                    new BackupAttempts(state, record.getName(), record.getVolumeBackups().toBuilder(), nowMillis));
+        }
+        drafts.values().forEach(this::reconcile);
+        startAttempts(state, drafts);
         Plan.Builder plan = new Plan.Builder();
         for (NamedObject record : BackupRecords.all(state)) {
-            VolumeBackups.Builder backups = record.getVolumeBackups().toBuilder();
-            reconcile(new BackupAttempts(state, record.getName(), backups, nowMillis));
+            BackupAttempts draft = Objects.requireNonNull(drafts.get(record.getName()));
+            recordOutcome(draft);
+            VolumeBackups.Builder backups = draft.backups();
             if (!backups.hasPolicy() && backups.getLocationsCount() == 0) {
                 plan.removeObject(record.getId());
                 continue;
@@ -101,7 +110,7 @@ public final class BackupPlanner implements Planner {
         boolean nodeRemoved = backups.getLocationsList().stream().anyMatch(location -> location.hasNewest()
                 && !location.getNodeId().isEmpty() && !isRetained(state, backups, location));
         forgetUnreadable(state, backups);
-        LostBackups lost = new LostBackups(state, attempts.volume(), backups, now);
+        LostBackups lost = attempts.lostBackups();
         if (active) {
             lost.replace(nodeRemoved);
         }
@@ -109,14 +118,40 @@ public final class BackupPlanner implements Planner {
         if (ScheduledRuns.isRunning(backups.getStatus())) {
             advanceRun(attempts, lost);
         }
+    }
+
+    /** Follows the reconciliation of all records, because volumes that are due at the same time start together. */
+    private void startAttempts(ClusterState state, Map<String, BackupAttempts> drafts) {
+        if (drafts.values().stream().noneMatch(BackupPlanner::needsAttempt)) {
+            return;
+        }
+        BackupGroups groups = BackupGroups.of(state);
+        for (BackupAttempts draft : drafts.values()) {
+            if (needsAttempt(draft)) {
+                new GroupAttempts(draft, groups.members(draft.volume()).stream()
+                        .map(volume -> Objects.requireNonNull(drafts.get(volume))).toList()).start(ids);
+            }
+        }
+    }
+
+    private static boolean needsAttempt(BackupAttempts draft) {
+        return ScheduledRuns.isRunning(draft.backups().getStatus()) && !draft.isInProgress()
+                && draft.nowMillis() >= draft.backups().getRun().getRetryClockMillis() && draft.findWait().isEmpty();
+    }
+
+    private static void recordOutcome(BackupAttempts attempts) {
+        ClusterState state = attempts.state();
+        VolumeBackups.Builder backups = attempts.backups();
+        BackupGroups.updateCompleteMoment(state, backups);
         if ((!backups.hasPolicy() && !backups.hasRun()) || state.node(backups.getNodeId()).isEmpty()) {
             backups.clearNodeId();
         }
         BackupChecks checks = new BackupChecks(state, backups, attempts.nowMillis());
         checks.checkNodes();
         Optional<BackupProblem> problem = checks.findProblem();
-        if (problem.isEmpty() && active) {
-            problem = findProblem(backups, now).or(() -> lost.findProblem(OVERDUE_AFTER));
+        if (problem.isEmpty() && backups.hasPolicy() && !BackupRecords.users(state, attempts.volume()).isEmpty()) {
+            problem = findProblem(backups, StateTime.wallTime(state, attempts.nowMillis()))
+                    .or(() -> attempts.lostBackups().findProblem(OVERDUE_AFTER));
         }
         backups.clearProblem();
         problem.ifPresent(backups::setProblem);
@@ -140,29 +175,26 @@ public final class BackupPlanner implements Planner {
         }
     }
 
-    private void advanceRun(BackupAttempts attempts, LostBackups lost) {
+    private static void advanceRun(BackupAttempts attempts, LostBackups lost) {
         VolumeBackups.Builder backups = attempts.backups();
         if (backups.getRun().getDeadlineClockMillis() == 0) {
-            backups.clearWarnings().getRunBuilder()
-                    .setDeadlineClockMillis(attempts.nowMillis() + RUN_TIMEOUT.toMillis());
+            attempts.setDeadline();
         }
         if (!backups.hasPolicy() && !backups.getRun().getWithoutPolicy()) {
             attempts.end(ScheduledRun.State.INTERRUPTED, "the volume's backups were turned off");
         } else if (attempts.nowMillis() >= backups.getRun().getDeadlineClockMillis()) {
             attempts.end(ScheduledRun.State.FAILED,
-                    "it did not finish within " + RUN_TIMEOUT.toHours() + " hours" + waitReason(backups));
+                    "it did not finish within " + BackupAttempts.RUN_TIMEOUT.toHours() + " hours"
+                            + waitReason(backups));
         } else if (VolumeMoves.suspendsBackups(attempts.state(), attempts.volume())) {
-            attempts.withdraw("the volume is being moved or restored");
+            attempts.withdraw(BackupAttempts.SUSPENDED);
         } else if (attempts.isInProgress()) {
             attempts.checkNodes();
-        } else if (BackupMoves.isAnyMoving(backups)) {
-            attempts.withdraw("its backups are being moved");
-        } else if (backups.getRun().getReplacesLost() && lost.wouldUseDrainedNode()) {
+        } else if (backups.getRun().getReplacesLost() && !BackupMoves.isAnyMoving(backups)
+                && lost.wouldUseDrainedNode()) {
             attempts.end(ScheduledRun.State.INTERRUPTED, "only a drained node could take it");
-        } else if (lost.awaitsTask()) {
-            attempts.withdraw("a task is starting on the volume");
-        } else if (attempts.nowMillis() >= backups.getRun().getRetryClockMillis()) {
-            attempts.start(ids);
+        } else {
+            attempts.findWait().ifPresent(attempts::withdraw);
         }
     }
 

@@ -62,8 +62,7 @@ class VolumesPageIT {
             Locator data = driver.locator("[data-volume=data]");
             driver.assertShows(data, SHARED.get().awaitLeader().name(), "db.1", "never");
 
-            // The backup fails, because there is no other node to keep it.
-            mure.type("mure volume update data --backup-schedule @yearly").succeeded();
+            mure.type("mure volume update data --backup-schedule @yearly --backup-before missing").succeeded();
             driver.click(data, "Back up now: data");
             driver.confirm("mure volume backup data", "Back up now");
             driver.assertShows(data, "never", "The last backup failed: ");

@@ -45,10 +45,21 @@ public final class Postgres {
 
     /** Creates a service of one server, and waits until it accepts connections. */
     public void createService(MureCli mure, String service, String volume) {
+        createService(mure, service, volume, List.of());
+    }
+
+    /** Creates a service whose write-ahead log is in a volume of its own. */
+    public void createService(MureCli mure, String service, String volume, String logVolume) {
+        createService(mure, service, volume, List.of("--mount", "type=volume,source=" + logVolume + ",target=/wal",
+                "--env", "POSTGRES_INITDB_WALDIR=/wal"));
+    }
+
+    private void createService(MureCli mure, String service, String volume, List<String> flags) {
         List<String> arguments = new ArrayList<>(List.of("service", "create", "--name", service, "--network", "host",
                 "--mount", "type=volume,source=" + volume + ",target=" + DATA_DIRECTORY, "--env",
                 "POSTGRES_PASSWORD=" + PASSWORD, "--stop-signal", "SIGINT", "--stop-grace-period", "1m",
                 "--update-monitor", "1s"));
+        arguments.addAll(flags);
         arguments.addAll(imageAndCommand());
         mure.run(arguments.toArray(String[]::new)).succeeded();
         awaitReady();
@@ -60,6 +71,12 @@ public final class Postgres {
 
     public void createTables(int scale) {
         String _ = SystemCommand.run(command("pgbench", "--initialize", "--init-steps=dtGvp", "--scale=" + scale));
+        String _ = query("CHECKPOINT");
+    }
+
+    /** Makes the server give up the segments of its log that it has written so far. */
+    public void recycleLog() {
+        String _ = query("SELECT pg_switch_wal()");
         String _ = query("CHECKPOINT");
     }
 

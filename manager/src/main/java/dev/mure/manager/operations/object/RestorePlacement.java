@@ -13,6 +13,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupLocation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
@@ -184,15 +185,18 @@ record RestorePlacement(ClusterState state, List<String> volumes) {
                             + " that belong together are restored with one command");
                 }
             } else {
-                boolean hasBackup = BackupRecords.newestOutside(state, sibling, nodeId).isPresent();
-                warnings.add("its task also waits for volume " + sibling + (hasBackup
-                        ? ": run 'mure volume restore " + (move.getRestore().getForce() ? "--force " : "") + sibling
+                Optional<BackupLocation> backup = BackupRecords.newestOutside(state, sibling, nodeId);
+                boolean grouped = backup.filter(found -> found.getNewest().getGroupVolumesCount() > 0).isPresent();
+                warnings.add("its task also waits for volume " + sibling + (backup.isPresent()
+                        ? ": run 'mure volume restore " + (move.getRestore().getForce() ? "--force " : "")
+                                + (grouped ? "--alone " : "") + sibling
                                 + "'"
                         : ", which has no backup: 'mure volume release " + sibling + "' starts it with an empty one"));
             }
         });
-        if (VolumeMoves.restores(move).stream().anyMatch(restore -> volumes.contains(restore.getVolume())
-                && BackupLocations.key(restore).getNodeId().equals(move.getTargetNodeId()))) {
+        if (!BackupNodes.isSingleServer(state, move.getTargetNodeId())
+                && VolumeMoves.restores(move).stream().anyMatch(restore -> volumes.contains(restore.getVolume())
+                        && BackupLocations.key(restore).getNodeId().equals(move.getTargetNodeId()))) {
             warnings.add(VolumeMoves.nodeName(state, move.getTargetNodeId())
                     + " also has the volume's backups: the next one needs another node");
         }

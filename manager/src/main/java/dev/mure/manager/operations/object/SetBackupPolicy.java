@@ -57,6 +57,7 @@ public record SetBackupPolicy(String volume, Optional<BackupPolicy> policy, Stri
                     + ": its next deployment undoes this change");
         }
         if (policy.isPresent()) {
+            requirePossible(pending, current, next.getVolumeBackups().getPolicy());
             if (!policy.get().hasSchedule() && !current.getVolumeBackups().hasPolicy()) {
                 response.addWarnings("volume " + volume + " has no " + BackupSetting.SCHEDULE.key()
                         + ": only 'mure volume backup " + volume + "' backs it up");
@@ -64,11 +65,22 @@ public record SetBackupPolicy(String volume, Optional<BackupPolicy> policy, Stri
                 response.addWarnings("no service uses volume " + volume + ": scheduled backups begin once one does");
             }
             BackupPreconditions.predict(pending, volume, next.getVolumeBackups())
-                    .forEach(problem -> response.addWarnings("backups of volume " + volume + " will fail: " + problem));
+                    .forEach(problem -> response
+                            .addWarnings("backups of volume " + volume + " cannot run yet: " + problem));
         }
         List<Mutation> mutations = next.equals(current) ? List.of() : List.of(put(next));
         return new DecisionResult<>(mutations, Optional.empty(),
                 response.setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    /** A policy that cannot work already may change, because it must not block its stack's next deployment. */
+    private void requirePossible(ClusterState state, NamedObject current, BackupPolicy next) throws RejectedException {
+        Optional<String> problem = BackupPreconditions.findPermanent(state, volume, next);
+        if (problem.isPresent() && BackupRecords.policy(current)
+                .flatMap(before -> BackupPreconditions.findPermanent(state, volume, before)).isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    (stack.isEmpty() ? "volume " + volume + " " : "") + "cannot be backed up: " + problem.get());
+        }
     }
 
     /** The default retention would prune what an ended policy has kept. A stack's files say all that they mean. */

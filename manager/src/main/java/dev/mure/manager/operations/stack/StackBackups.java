@@ -5,17 +5,22 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.object.SetBackupPolicy;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.BackupPolicies;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.ReplacedBackupPolicy;
 import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackChange.Effect;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackRolloutOrBuilder;
+import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackVolume;
 import java.util.List;
@@ -49,6 +54,9 @@ record StackBackups(TransactionBuilder transaction) {
             String volume = entry.getKey();
             NamedObject record = BackupRecords.findOrCreate(transaction.state(), volume);
             try {
+                if (entry.getValue().isPresent() && BackupRecords.policy(record).isEmpty()) {
+                    requireOneCopy(stack, volume);
+                }
                 response.addAllWarnings(transaction.add(new SetBackupPolicy(volume, entry.getValue(), stack.getName()))
                         .response().getWarningsList());
             } catch (RejectedException rejection) {
@@ -66,6 +74,25 @@ record StackBackups(TransactionBuilder transaction) {
             } else {
                 change.setEffect(before.isEmpty() ? Effect.CREATED : Effect.CHANGED).addAllDifferences(
                         BackupPolicies.differences(before.orElseGet(BackupPolicy::getDefaultInstance), after.get()));
+            }
+        }
+    }
+
+    /** The policies are set before the services, so only the files show that a new volume will have several copies. */
+    private void requireOneCopy(StackSpec stack, String volume) throws RejectedException {
+        for (StackService service : stack.getServicesList()) {
+            ServiceSpec spec = service.getSpec();
+            if (spec.hasGlobal() && LocalVolumes.uses(spec.getTask(), volume)) {
+                Constraints constraints = Constraints.of(spec.getTask().getPlacement());
+                if (transaction.state().nodes().stream().filter(node -> !node.getLeaving()
+                        && node.getAvailability() == Node.Availability.ACTIVE && constraints.isMetBy(node))
+                        .count() > 1) {
+                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                            "cannot be backed up: global"
+                                    + " service " + spec.getName()
+                                    + " has its own copy on each node, and a backup has one"
+                                    + " source: constrain the service to one node, or remove the volume's backup keys");
+                }
             }
         }
     }

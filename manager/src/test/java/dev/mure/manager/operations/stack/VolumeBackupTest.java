@@ -28,6 +28,7 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.FileKind;
+import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Mount;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
@@ -42,12 +43,15 @@ import dev.mure.v1.SoleCopy;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeBackupsView;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumeOrders;
 import dev.mure.v1.VolumeResult;
+import dev.mure.v1.VolumeSupport;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -192,9 +196,10 @@ class VolumeBackupTest extends BackupFixture {
         set(policy("@monthly"));
         backUp();
         save("n2", "");
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "no rsync");
         cluster.nodeDown("n2").removeNode("n2").settle();
         assertThat(explanation("backup-overdue").getCommand()).isEqualTo("mure volume backup data");
-        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
+        cluster.reportVolumeSupport("n3", "");
         save("n3", "");
         assertThat(explain()).isEmpty();
     }
@@ -255,17 +260,19 @@ class VolumeBackupTest extends BackupFixture {
     }
 
     @Test
-    void aScheduleForSharedStorageFailsInsteadOfResting() throws Exception {
+    void aScheduleForSharedStorageIsRefusedOrFailsInsteadOfResting() throws Exception {
+        stack.decide(new SetBackupPolicy("nfs", Optional.of(policy("@hourly")), ""));
         stack.updateManually("db", spec -> {
             spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("nfs")
                     .setTarget("/nfs").getVolumeOptionsBuilder().getDriverConfigBuilder().setName("local")
                     .addOptionsBuilder().setKey("type").setValue("nfs");
             return spec;
         });
-        assertThat(stack.decide(new SetBackupPolicy("nfs", Optional.of(policy("@hourly")), "")).getWarningsList())
-                .singleElement().asString().contains("will fail");
         pass(3);
         assertThat(explanation("backup-failed").getSummary()).endsWith("back them up where they are");
+        stack.decide(new SetBackupPolicy("nfs", Optional.empty(), ""));
+        assertThatThrownBy(() -> stack.decide(new SetBackupPolicy("nfs", Optional.of(policy("@hourly")), "")))
+                .hasMessageStartingWith("volume nfs cannot be backed up: the volume has a driver");
     }
 
     @Test
@@ -290,17 +297,72 @@ class VolumeBackupTest extends BackupFixture {
     }
 
     @Test
-    void withoutASecondNodeTheHolderSavesOnlyToS3() throws Exception {
+    void aSingleServerKeepsItsBackupsUntilAnotherNodeJoins() throws Exception {
         cluster.nodeDown("n2").removeNode("n2").settle();
-        assertThatThrownBy(this::backUp).hasMessageContaining("needs a second node");
-        assertThat(set(policy("@daily", "cluster", S3))).singleElement().asString().contains("needs a second node");
+        assertThat(deploy("db:1", policy("@hourly")).getWarningsList()).isEmpty();
+        pass(2);
+        save("n1", "");
+        pass(20);
+        assertThat(orders("n1")).isEmpty();
+        assertThat(explain()).singleElement().satisfies(note -> {
+            assertThat(note.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
+            assertThat(note.getSummary()).startsWith("no other machine has the backups of volume data");
+        });
+
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
+        save("n3", "");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aSingleServerWithABucketNeedsNoNote() throws Exception {
+        cluster.nodeDown("n2").removeNode("n2").settle();
+        set(policy("@daily", "cluster", S3));
+        backUp();
+        save("n1", "", "");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void refusesOnlyANewPolicyThatNoNodeCanServe() throws Exception {
+        assertThatThrownBy(() -> set(policy("@daily").toBuilder().setNode("n1").build())).hasMessage(
+                "volume data cannot be backed up: the backup node n1 has the volume itself: change --backup-node");
+        cluster.report("n2", description -> description.setVolumeSupport(VolumeSupport.getDefaultInstance()));
+        assertThatThrownBy(() -> deploy("db:1", policy("@daily")))
+                .hasMessage("volume data: cannot be backed up: no node"
+                        + " can take the backup; n2 has no restic: install version 0.14 or newer there");
+        deploy("db:1", policy("@daily", S3));
+        assertThatThrownBy(() -> deploy("db:1", policy("@daily"))).hasMessageContaining("n2 has no restic");
+
+        cluster.report("n1", description -> description.setVolumeSupport(VolumeSupport.getDefaultInstance()));
+        deploy("db:2", policy("@hourly", S3));
+    }
+
+    @Test
+    void refusesThePolicyOfANewGlobalServicesVolume() throws Exception {
+        StackSpec.Builder spec = StackSpec.newBuilder().setName("logs");
+        spec.addVolumesBuilder().setName("spool").setBackupPolicy(policy("@daily"));
+        TaskSpec.Builder task = spec.addServicesBuilder().getSpecBuilder().mergeFrom(SpecSamples.redis("logs_a", "a:1"))
+                .setGlobal(GlobalMode.getDefaultInstance()).getTaskBuilder();
+        task.getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("spool").setTarget("/spool");
+        assertThatThrownBy(() -> stack.deploy(false, spec.build())).hasMessageContaining("its own copy on each node");
+
+        task.getPlacementBuilder().addConstraints("node.id==n1");
+        stack.deploy(false, spec.build());
+    }
+
+    @Test
+    void whileTheOtherNodeIsDownTheHolderSavesOnlyToS3() throws Exception {
+        cluster.nodeDown("n2").settle();
+        assertThatThrownBy(this::backUp).hasMessageContaining("n2 is down");
+        assertThat(set(policy("@daily", "cluster", S3))).singleElement().asString().contains("n2 is down");
         backUp();
         assertThat(orders("n1").getLast().getBackup().getRepositoriesList()).containsExactly(
                 BackupRepository.newBuilder().setS3("https://s3.test/bucket").setAccessKeyId("the-id")
                         .setSecretAccessKey("the/key").setPassword("the password").setSearchSuccessors(true)
                         .addParts(30).setPartCount(30).build());
         save("n1", "");
-        assertThat(explanation("backup-failed").getSummary()).contains("needs a second node");
+        assertThat(backups().getProblem().getMessage()).contains("n2 is down");
     }
 
     @Test
@@ -395,12 +457,14 @@ class VolumeBackupTest extends BackupFixture {
 
     @Test
     void aNameThatTwoNodesUseIsNotBackedUp() throws Exception {
+        set(policy("@hourly"));
         stack.updateManually("db", StackScenario.replicas(2));
         cluster.settleFor(6_000);
-        assertThat(set(policy("@hourly"))).singleElement().asString().contains("2 nodes each have their own volume");
         pass(2);
         assertThat(explanation("backup-failed").getSummary()).endsWith("such as data-{{.Task.Slot}}");
         assertThat(orders("n1")).isEmpty();
+        stack.decide(new SetBackupPolicy("data", Optional.empty(), ""));
+        assertThatThrownBy(() -> set(policy("@hourly"))).hasMessageContaining("2 nodes each have their own volume");
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.explain.model.ProblemKind;
+import dev.mure.manager.planning.storage.backups.BackupNodes;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
@@ -24,6 +25,7 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
+import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeHolder;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,15 +41,30 @@ public record BackupCauses(ClusterState state, long nowMillis) {
     public List<Cause> of(Service service) {
         List<Cause> causes = new ArrayList<>();
         for (NamedObject record : BackupRecords.all(state)) {
-            if (record.getVolumeBackups().hasProblem()
-                    && BackupRecords.users(state, record.getName()).contains(service)) {
-                BackupProblem problem = record.getVolumeBackups().getProblem();
-                causes.add(problem.getDamaged()
-                        ? damaged(record.getName(), problem)
-                        : notBackedUp(record.getName(), problem));
+            VolumeBackups backups = record.getVolumeBackups();
+            if (backups.hasProblem()) {
+                if (BackupRecords.users(state, record.getName()).contains(service)) {
+                    causes.add(backups.getProblem().getDamaged()
+                            ? damaged(record.getName(), backups.getProblem())
+                            : notBackedUp(record.getName(), backups.getProblem()));
+                }
+            } else if (staysOnSingleServer(record) && BackupRecords.users(state, record.getName()).contains(service)) {
+                causes.add(onSingleServer(record.getName()));
             }
         }
         return causes;
+    }
+
+    private boolean staysOnSingleServer(NamedObject record) {
+        return BackupRecords.policy(record).filter(policy -> !BackupPolicies.hasS3(policy)).isPresent()
+                && BackupNodes.isSingleServer(state, BackupRecords.holderId(state, record.getName()));
+    }
+
+    private static Cause onSingleServer(String volume) {
+        return new Cause(ProblemKind.BACKUPS_BESIDE_VOLUME, Urgency.URGENCY_NOTE,
+                "no other machine has the backups of volume " + volume + ", so they would be lost with it",
+                () -> new Advice("add a node, or add S3 to its backup-to", "mure help backups"))
+                .setKey(ProblemKeys.backup(volume));
     }
 
     private Cause damaged(String volume, BackupProblem backup) {

@@ -6,7 +6,6 @@ import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;
-import dev.mure.spec.BackupSetting;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
@@ -72,6 +71,11 @@ public final class BackupNodes {
                 .sorted(Comparator.comparing(Node::getName)).toList();
     }
 
+    /** True if the cluster has no other node, so that this one keeps the backups of its own volumes. */
+    public static boolean isSingleServer(ClusterState state, String nodeId) {
+        return state.nodes().stream().allMatch(node -> node.getId().equals(nodeId) || node.getLeaving());
+    }
+
     /** Returns the node that a policy names. A machine that has joined again is listed twice. */
     public static Optional<Node> named(ClusterState state, String reference) {
         return state.node(reference).or(() -> state.nodes().stream().filter(node -> node.getName().equals(reference))
@@ -80,7 +84,7 @@ public final class BackupNodes {
 
     /**
      * Chooses the backup node. It stays the same while it can, because another one needs a full copy. The holder is the
-     * last resort, and can serve only S3.
+     * last resort, and can serve only S3 unless it is a single server.
      */
     static Optional<Node> choose(ClusterState state, String volume, VolumeBackups backups, String holderId) {
         String reference = BackupRecords.runPolicy(backups).getNode();
@@ -122,18 +126,24 @@ public final class BackupNodes {
             if (node.isEmpty()) {
                 return "the backup node " + name + " is not in the cluster: change --backup-node";
             }
-            return findResticProblem(node.get()).orElse(node.get().getId().equals(holderId)
+            return findResticProblem(node.get()).orElse(isBesideVolume(state, policy, node.get(), holderId)
                     ? "the backup node " + name + " has the volume itself: change --backup-node"
                     : "the backups on " + name + " are being deleted");
         }
-        boolean needsOtherNode = policy.getDestinationsList().contains(BackupDestination.getDefaultInstance());
-        List<Node> candidates =
-                state.nodes().stream().filter(node -> !needsOtherNode || !node.getId().equals(holderId)).toList();
-        if (candidates.isEmpty()) {
-            return "a backup in the cluster needs a second node: add one, or use only --backup-to "
-                    + BackupSetting.S3_NOTATION;
-        }
-        return "no node can take the backup" + candidates.stream().flatMap(node -> findResticProblem(node).stream())
+        return "no node can take the backup" + candidates(state, policy, holderId).stream()
+                .flatMap(node -> findResticProblem(node).stream())
                 .sorted().limit(3).map(problem -> "; " + problem).collect(Collectors.joining());
+    }
+
+    /** Returns the nodes that the policy allows for all its destinations, whatever their state. */
+    static List<Node> candidates(ClusterState state, BackupPolicy policy, String holderId) {
+        return (policy.getNode().isEmpty() ? state.nodes().stream() : named(state, policy.getNode()).stream())
+                .filter(node -> !isBesideVolume(state, policy, node, holderId)).toList();
+    }
+
+    /** True if the node would keep the backups of its own volume, although the cluster has other nodes. */
+    private static boolean isBesideVolume(ClusterState state, BackupPolicy policy, Node node, String holderId) {
+        return node.getId().equals(holderId) && !isSingleServer(state, holderId)
+                && policy.getDestinationsList().contains(BackupDestination.getDefaultInstance());
     }
 }

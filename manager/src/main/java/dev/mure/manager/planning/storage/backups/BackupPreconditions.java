@@ -4,6 +4,7 @@ import dev.mure.manager.planning.storage.location.SplitVolumes;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
 import dev.mure.v1.VolumeBackups;
@@ -46,12 +47,33 @@ public final class BackupPreconditions {
     /** @param node the result of {@link BackupNodes#choose} */
     static Optional<String> ofDestination(ClusterState state, VolumeBackups backups, BackupDestination destination,
             String holderId, Optional<Node> node) {
-        if (node.isEmpty() || (destination.getS3().isEmpty() && node.get().getId().equals(holderId))) {
+        if (node.isEmpty() || (destination.getS3().isEmpty() && node.get().getId().equals(holderId)
+                && !BackupNodes.isSingleServer(state, holderId))) {
             return Optional.of(BackupNodes.explainShortage(state, BackupRecords.runPolicy(backups), holderId));
         }
         int number = BackupLocations.next(backups, destination, node.get().getId()).getRepositoryNumber();
         return BackupSecrets.findProblem(state, destination).map(problem -> destination.getS3() + ": " + problem)
                 .or(() -> BackupNodes.findResticProblem(node.get(), number));
+    }
+
+    /**
+     * Returns a reason if no amount of waiting lets the policy work. A node that is down may return, and one that cannot
+     * transfer volumes at all may be rehearsing a stack with plain processes.
+     */
+    public static Optional<String> findPermanent(ClusterState state, String volume, BackupPolicy policy) {
+        List<VolumeHolder> holders = BackupRecords.currentHolders(state, volume);
+        boolean hasData = holders.isEmpty()
+                ? !BackupRecords.sharedUsers(state, volume).isEmpty()
+                : holders.stream().allMatch(holder -> state.node(holder.getNodeId()).isPresent());
+        Optional<String> unsuitable = hasData ? ofData(state, volume) : Optional.empty();
+        if (unsuitable.isPresent() || state.nodes().isEmpty()) {
+            return unsuitable;
+        }
+        String holderId = BackupRecords.holderId(state, volume);
+        boolean noneCan = BackupNodes.candidates(state, policy, holderId).stream()
+                .allMatch(node -> VolumeMoves.findTransferProblem(node).isEmpty()
+                        && BackupNodes.findResticProblem(node).isPresent());
+        return noneCan ? Optional.of(BackupNodes.explainShortage(state, policy, holderId)) : Optional.empty();
     }
 
     /** Returns the reasons why the next backup would fail. A volume that does not exist yet may come to any node. */

@@ -16,13 +16,16 @@ import java.util.Optional;
 record LostBackups(ClusterState state, String volume, VolumeBackups.Builder backups, Timestamp now) {
     private static final Duration MAX_START_WAIT = Duration.ofMinutes(5);
 
-    /** True unless the last finished run has a snapshot in a bucket, or on another node that has not left. */
+    /**
+     * True unless the last finished run has a snapshot in a bucket, on another node that has not left, or on a single
+     * server.
+     */
     private boolean isLost() {
         String holderId = BackupRecords.holderId(state, volume);
         Optional<ScheduledRun> last = ScheduledRuns.lastResult(backups.getStatus());
         return last.isPresent() && state.node(holderId).isPresent() && backups.getLocationsList().stream()
                 .noneMatch(location -> location.getRun() == last.get().getNumber()
-                        && !location.getNodeId().equals(holderId)
+                        && (!location.getNodeId().equals(holderId) || BackupNodes.isSingleServer(state, holderId))
                         && state.node(location.getNodeId()).filter(Node::getLeaving).isEmpty());
     }
 

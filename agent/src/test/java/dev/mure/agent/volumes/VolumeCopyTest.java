@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that passes produce an exact copy. A plain {@code rsync --inplace} fails several of these cases silently. */
 @Tag("long")
@@ -74,6 +75,29 @@ class VolumeCopyTest extends VolumeTestBase {
                 """);
         finishAndCompare(data);
         assertThat(Long.parseLong(sh(target.mirror(), "stat -c %b holes").strip())).isLessThan(1000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsTheHoleByWhichAFileGrowsAndZeroesOldData(boolean anotherLivePass) throws Exception {
+        Path data = source.fill("""
+                for name in grown punched emptied 'shrunk and grown'; do head -c 2M /dev/urandom > "$name"; done
+                truncate -s 20M grown
+                """);
+        target.succeed(pull(source, false));
+        sh(data, """
+                truncate -s 60M grown; echo middle >> grown; truncate -s 100M grown
+                fallocate --punch-hole --offset 512K --length 1M punched
+                fallocate --punch-hole --offset 1M --length 1M emptied
+                truncate -s 1 'shrunk and grown'; truncate -s 100M 'shrunk and grown'
+                """);
+        if (anotherLivePass) {
+            target.succeed(pull(source, false));
+        }
+
+        finishAndCompare(data);
+
+        assertThat(Long.parseLong(sh(target.mirror(), "du -sm . | cut -f 1").strip())).isLessThan(12);
     }
 
     @Test

@@ -1,15 +1,28 @@
 package dev.mure.manager.api.common;
 
-import java.util.concurrent.Semaphore;
-import java.util.function.Supplier;
+import com.google.common.base.Throwables;
+import io.grpc.Context;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Makes the requests for one kind of expensive response take turns. Virtual threads are not preempted, so thousands of
- * such requests would otherwise delay every other request, and the agents' heartbeats, until all of them are built.
+ * Builds one kind of expensive response in turn, on a few platform threads. Virtual threads are neither preempted nor
+ * scheduled fairly, so on them a burst of such requests would delay every other request, and the agents' heartbeats,
+ * until all of them are built. An idle queue has no threads.
  */
 public final class BuildQueue {
 
-    private final Semaphore turns;
+    private static final long IDLE_SECONDS = 10;
+
+    /** Builds a response, or a part of one. */
+    public interface Builder<T, E extends Exception> {
+        T build() throws E, InterruptedException;
+    }
+
+    private final ThreadPoolExecutor threads;
 
     /** Creates a queue for responses that need only a processor. */
     public BuildQueue() {
@@ -17,28 +30,24 @@ public final class BuildQueue {
     }
 
     public BuildQueue(int concurrency) {
-        turns = new Semaphore(concurrency, true);
+        threads = new ThreadPoolExecutor(concurrency, concurrency, IDLE_SECONDS, TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(), Thread.ofPlatform().daemon().name("response-builder-", 0).factory());
+        threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Waits for a turn, and builds a response in it. */
-    public <T> T inTurn(Supplier<T> builder) throws InterruptedException {
-        enter();
+    /** Waits for a turn, and runs the builder in the caller's gRPC context. */
+    public <T, E extends Exception> T inTurn(Builder<T, E> builder) throws E, InterruptedException {
+        Future<T> result = threads.submit(Context.current().wrap(builder::build));
         try {
-            return builder.get();
+            return result.get();
+        } catch (ExecutionException e) {
+            Throwables.throwIfInstanceOf(e.getCause(), InterruptedException.class);
+            Throwables.throwIfUnchecked(e.getCause());
+            @SuppressWarnings("unchecked") // The builder throws no other checked exception.
+            E failure = (E) e.getCause();
+            throw failure;
         } finally {
-            leave();
+            result.cancel(true);
         }
-    }
-
-    /** Waits for a turn, which the caller ends with {@link #leave}. */
-    @SuppressWarnings("ThreadPriorityCheck") // For a virtual thread, yielding is more than a hint.
-    public void enter() throws InterruptedException {
-        turns.acquire();
-        // The requests that are ready to run then queue here, instead of in the scheduler.
-        Thread.yield();
-    }
-
-    public void leave() {
-        turns.release();
     }
 }

@@ -119,14 +119,7 @@ public final class ControlMethods {
     public <Q extends Message, R extends Message, V extends Message> void list(MethodDescriptor<Q, R> method,
             ListHandler<Q, V> handler) {
         BuildQueue queue = new BuildQueue();
-        blockingList(method, (request, state) -> {
-            queue.enter();
-            try {
-                return handler.of(request, state);
-            } finally {
-                queue.leave();
-            }
-        });
+        blockingList(method, (request, state) -> queue.inTurn(() -> handler.of(request, state)));
     }
 
     /** Like {@link #list}, for a handler that waits for another manager. Its requests do not take turns. */

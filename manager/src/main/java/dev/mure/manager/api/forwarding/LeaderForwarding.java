@@ -99,7 +99,7 @@ public final class LeaderForwarding implements ServerInterceptor {
             try {
                 MethodDescriptor<Q, R> method = call.getMethodDescriptor();
                 if (method.isSafe() && ControlGrpc.SERVICE_NAME.equals(method.getServiceName())) {
-                    respondInTurn(requestMessage);
+                    buildInTurn(requestMessage).replay(call);
                 } else {
                     buildResponse(requestMessage).replay(call);
                 }
@@ -110,17 +110,10 @@ public final class LeaderForwarding implements ServerInterceptor {
             }
         }
 
-        private void respondInTurn(Q requestMessage) throws InterruptedException {
-            plans.enter();
-            try {
-                if (Context.current().isCancelled()) {
-                    call.close(Status.CANCELLED, new Metadata());
-                } else {
-                    buildResponse(requestMessage).replay(call);
-                }
-            } finally {
-                plans.leave();
-            }
+        private CapturedResponse<R> buildInTurn(Q requestMessage) throws InterruptedException {
+            return plans.inTurn(() -> Context.current().isCancelled()
+                    ? CapturedResponse.failure(Status.CANCELLED, new Metadata())
+                    : buildResponse(requestMessage));
         }
 
         private CapturedResponse<R> buildResponse(Q requestMessage) throws InterruptedException {

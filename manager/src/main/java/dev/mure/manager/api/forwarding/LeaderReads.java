@@ -31,8 +31,8 @@ public final class LeaderReads implements ClusterReads {
     /** Delay before a retry without a leader change. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(25);
     /**
-     * Timeout of one attempt. A confirmation takes one round trip, and an unresponsive leader must not use up the whole
-     * timeout.
+     * Timeout of one attempt on the leader. A confirmation takes one round trip, and a leader without a quorum must not
+     * use up the whole timeout.
      */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofMillis(1_500);
 
@@ -130,9 +130,10 @@ public final class LeaderReads implements ClusterReads {
         return rounds;
     }
 
+    /** {@link LeaderClient} ends the call if the leader is dead, so a busy one gets all the time that a read has. */
     private long askLeader() throws NotLeadingException, InterruptedException {
         return switch (leader.call(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
-                ATTEMPT_TIMEOUT)) {
+                LeaderForwarding.MAX_TIME_LEFT)) {
             case LeaderClient.Outcome.Succeeded<GetReadIndexResponse>(GetReadIndexResponse response) ->
                     response.getIndex();
             case LeaderClient.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->

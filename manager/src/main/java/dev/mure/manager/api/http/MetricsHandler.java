@@ -63,13 +63,8 @@ public final class MetricsHandler extends Handler.Abstract {
 
     private Result scrape(Request request, Reservation reservation) {
         try {
-            Metrics.Scrape page;
-            queue.enter();
-            try {
-                page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
-            } finally {
-                queue.leave();
-            }
+            String accept = request.getHeaders().get(HttpHeader.ACCEPT);
+            Metrics.Scrape page = queue.inTurn(() -> metrics.get().scrape(accept));
             reservation.settle(page.text().length());
             return new Result.Page(page.contentType(), ByteString.copyFromUtf8(page.text()));
         } catch (StatusRuntimeException e) {

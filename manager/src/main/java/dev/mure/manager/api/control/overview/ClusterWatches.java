@@ -1,5 +1,6 @@
 package dev.mure.manager.api.control.overview;
 
+import dev.mure.manager.api.common.BuildQueue;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
 import dev.mure.manager.api.common.KnownLeader;
@@ -44,6 +45,7 @@ public final class ClusterWatches implements ControlMethods.MethodGroup, AutoClo
     private final ManagerObserver observer;
     private final Duration interval;
     private final CountDownLatch closed = new CountDownLatch(1);
+    private final BuildQueue builds = new BuildQueue();
     private int watchers;
     private Overview latest = Overview.NONE;
     private Deadline nextRefresh = Deadline.after(Duration.ZERO);
@@ -112,13 +114,15 @@ public final class ClusterWatches implements ControlMethods.MethodGroup, AutoClo
         Overview lastSent = Overview.NONE;
         Tick tick;
         do {
-            tick = refresh(lastSent.equals(Overview.NONE));
+            Overview previous = lastSent;
+            tick = builds.inTurn(() -> refresh(previous.equals(Overview.NONE)));
+            Overview next = tick.overview;
             Freshness freshness = Freshness.ofStream(quorum.leaderlessSince(), quorum.lossReason());
             freshness.requireFreshIf(request.getFailOnStale());
-            for (WatchClusterResponse message : OverviewChanges.between(lastSent, tick.overview)) {
-                client.write(freshness.stamp(message, tick.overview.state(), tick.overview.nowMillis()));
+            for (WatchClusterResponse message : builds.inTurn(() -> OverviewChanges.between(previous, next))) {
+                client.write(freshness.stamp(message, next.state(), next.nowMillis()));
             }
-            lastSent = tick.overview;
+            lastSent = next;
         } while (!closed.await(tick.nextRefresh.remaining().toNanos(), TimeUnit.NANOSECONDS));
         throw Status.UNAVAILABLE.withDescription("this manager is stopping; try another").asException();
     }

@@ -27,6 +27,8 @@ public record VolumeMarker(State state, long generation, String operation, boole
     /** Stands for a volume without a marker. */
     public static final VolumeMarker NONE = of(State.CURRENT, 0);
 
+    static final String LOST = "has lost its data on this node: it was deleted or recreated";
+
     private static final String FILE_NAME = "mure-marker";
 
     /** The meaning of the volume's content. */
@@ -82,7 +84,7 @@ public record VolumeMarker(State state, long generation, String operation, boole
                     yield "";
                 }
                 yield generation == 0
-                        ? "has lost its data on this node: it was deleted or recreated"
+                        ? LOST
                         : "has older data on this node than the cluster expects: generation " + generation + ", not "
                                 + expected;
             }
@@ -101,17 +103,17 @@ public record VolumeMarker(State state, long generation, String operation, boole
             if (host.isEmpty() || mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()) {
                 continue;
             }
-            long expected = 0;
-            for (VolumeGeneration assigned : task.getVolumeGenerationsList()) {
-                if (assigned.getVolume().equals(mount.getSource())) {
-                    expected = assigned.getGeneration();
-                }
-            }
-            Optional<CodedError> refusal = check(host.get(), mount.getSource(), expected);
+            Optional<CodedError> refusal =
+                    check(host.get(), mount.getSource(), expectedGeneration(task, mount.getSource()));
             if (refusal.isPresent()) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, refusal.get());
             }
         }
+    }
+
+    static long expectedGeneration(Assignment task, String volume) {
+        return task.getVolumeGenerationsList().stream().filter(assigned -> assigned.getVolume().equals(volume))
+                .mapToLong(VolumeGeneration::getGeneration).findFirst().orElse(0);
     }
 
     private static Optional<CodedError> check(VolumeHost host, String volume, long expected)

@@ -16,6 +16,7 @@ import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.runtime.VolumeMarker;
+import dev.mure.agent.runtime.VolumePresence;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.probe.TaskProber;
@@ -212,6 +213,7 @@ final class TaskSupervisor implements Runnable {
     private ExistingContainer prepare() throws ContainerRuntimeException, InterruptedException {
         for (int loads = 0;; loads++) {
             ContainerRequest request = TaskProber.adapt(request());
+            VolumePresence.require(runtime, task.assignment());
             try {
                 return runtime.prepare(scope, request,
                         problem -> task.onPrepareProgress(TaskController.PREPARING, problem));
@@ -227,6 +229,7 @@ final class TaskSupervisor implements Runnable {
     private void start() throws ContainerRuntimeException, InterruptedException {
         NetworkAttachments attachments = networks.attach(task.assignment());
         VolumeMarker.requireCurrent(runtime, task.assignment());
+        VolumePresence.recordUse(runtime, task.assignment());
         task.updateContainer(Optional.of(task.assignment().getOneOff()
                 ? runtime.startAttached(task.container(), files(), attachments, task.client().await())
                 : runtime.start(task.container(), files(), attachments)));

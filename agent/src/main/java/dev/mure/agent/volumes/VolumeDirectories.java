@@ -36,8 +36,6 @@ final class VolumeDirectories {
 
     private static final Logger log = LoggerFactory.getLogger(VolumeDirectories.class);
 
-    /** Has the id of the mirror's node, because nodes may share an engine. */
-    private static final String MIRROR_LABEL = "dev.mure.mirror.node";
     private static final String MIRROR_VOLUME_LABEL = "dev.mure.mirror.volume";
     private static final int MIRROR_ID_CHARS = 20;
     private static final String PAUSE_PREFIX = "paused-";
@@ -148,14 +146,15 @@ final class VolumeDirectories {
     }
 
     boolean isMirror(EngineVolume volume) {
-        return nodeId.equals(volume.labels().get(MIRROR_LABEL));
+        return nodeId.equals(volume.labels().get(VolumeHost.MIRROR_LABEL));
     }
 
     /** Creates the order's mirror if it is missing. Fails if the mirror could never replace this node's volume. */
     Mirror mirror(VolumeOrder order) throws IOException, ContainerRuntimeException, InterruptedException {
         Optional<Path> replaced = find(order.getVolume()).filter(Files::exists);
         Path data = data(
-                host.create(mirrorName(order), Map.of(MIRROR_LABEL, nodeId, MIRROR_VOLUME_LABEL, order.getVolume())));
+                host.create(mirrorName(order),
+                        Map.of(VolumeHost.MIRROR_LABEL, nodeId, MIRROR_VOLUME_LABEL, order.getVolume())));
         if (replaced.isPresent() && (Files.isSymbolicLink(replaced.get())
                 || !Files.getAttribute(replaced.get(), "unix:dev").equals(Files.getAttribute(data, "unix:dev")))) {
             throw VolumeException.permanent(replaced.get() + " is a symbolic link or is on another file system, so it"

@@ -2,10 +2,13 @@ package dev.mure.agent.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.agent.runtime.DirectoryVolumeHost;
 import dev.mure.agent.runtime.VolumeMarker;
+import dev.mure.agent.runtime.VolumePresence;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ErrorReason.Code;
+import dev.mure.v1.ExpectedVolume;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mount;
 import dev.mure.v1.TaskState;
@@ -64,6 +67,46 @@ class TaskVolumeTest extends SupervisionTestBase {
             });
             assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
             assertThat(runtime.calls()).doesNotContain("start a");
+        }
+    }
+
+    /** @param recordedIn the seconds from now at which the volume's record last changed */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            missing, 0, 60,  false
+            empty,   0, -60, false
+            empty,   1, 60,  false
+            empty,   0, 60,  true
+            used,    0, -60, true
+            filled,  0, -60, true
+            filled,  3, -60, true
+            """)
+    void anExpectedVolumeMustBeTheUsedOneOrHaveContent(String volume, long generation, long recordedIn, boolean starts)
+            throws Exception {
+        DirectoryVolumeHost host = new DirectoryVolumeHost(directory);
+        runtime.setVolumeHost(host);
+        registry.adopt("cluster");
+        if (!volume.equals("missing")) {
+            host.create("db", Map.of());
+        }
+        if (volume.equals("filled")) {
+            Files.writeString(host.data("db").resolve("table"), "row");
+        } else if (volume.equals("used")) {
+            VolumePresence.recordUse(runtime, onVolume(TaskState.TASK_STATE_RUNNING, 0));
+        }
+
+        registry.apply(changed(onVolume(TaskState.TASK_STATE_RUNNING, generation).toBuilder()
+                .addExpectedVolumes(ExpectedVolume.newBuilder().setName("db")
+                        .setRecordedAt(Timestamps.fromMillis(System.currentTimeMillis() + recordedIn * 1_000)))
+                .build()));
+
+        if (starts) {
+            awaitState("a", TaskState.TASK_STATE_RUNNING);
+            assertThat(host.data("db").resolveSibling("mure-used")).exists();
+        } else {
+            awaitState("a", TaskState.TASK_STATE_REJECTED);
+            assertThat(lastStatus("a").getErrorReason().getCode()).isEqualTo(Code.VOLUME_DATA_MISSING);
+            assertThat(runtime.calls()).doesNotContain("prepare a");
         }
     }
 

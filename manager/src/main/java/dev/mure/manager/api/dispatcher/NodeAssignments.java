@@ -6,6 +6,7 @@ import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.service.ServiceLogins;
+import dev.mure.manager.planning.storage.location.UsedVolumes;
 import dev.mure.manager.planning.storage.location.VolumeDeletions;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
@@ -231,6 +232,9 @@ final class NodeAssignments {
                             assignment.getSpec().getContainer().getImage())
                     .ifPresent(assignment::setRegistryLogin);
         }
+        if (TaskStates.isLive(task) && !TaskStates.hasStarted(task)) {
+            assignment.addAllExpectedVolumes(UsedVolumes.expectedBy(state, task));
+        }
         return assignment.build();
     }
 
@@ -261,13 +265,14 @@ final class NodeAssignments {
     /**
      * Clears the fields whose changes are not sent. The agent's own status is not echoed back, except that the task has
      * terminated, which the managers may have decided. A digest resolved after the task was sent is of no use, because
-     * the agent prepares the image by tag. Changed service labels apply only to the next task.
+     * the agent prepares the image by tag. Changed service labels and expected volumes apply only to the next task.
      */
     private static Assignment comparable(Assignment assignment) {
         Assignment.Builder comparable = assignment.toBuilder()
                 .clearImageDigest()
                 .clearContainer()
-                .clearServiceLabels();
+                .clearServiceLabels()
+                .clearExpectedVolumes();
         return TaskStates.isTerminal(assignment.getObserved())
                 ? comparable.setObserved(TaskState.TASK_STATE_COMPLETE).build()
                 : comparable.clearObserved().build();

@@ -4,8 +4,13 @@ import static dev.mure.manager.operations.stack.ExclusiveMountsTest.mounting;
 import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.storage.location.SlotRelease;
 import dev.mure.manager.planning.storage.location.UsedVolumes;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
+import dev.mure.v1.ExpectedVolume;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Task;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests which volumes a prune spares, and which ones a task expects on its node. */
@@ -23,5 +28,43 @@ class UsedVolumesTest {
 
         shop.remove();
         assertThat(UsedVolumes.on(shop.advance(30).state(), "n2")).containsExactly("restored");
+    }
+
+    private List<String> expectedBy(String service) {
+        Task task = shop.state().tasksOfService(shop.storedService(service).getId()).getLast();
+        return UsedVolumes.expectedBy(shop.state(), task).stream().map(ExpectedVolume::getName).toList();
+    }
+
+    @Test
+    void everyTaskExpectsAnExclusiveVolumeThatWasUsedUntilItIsReleased() throws Exception {
+        shop.service("db", "db:1", spec -> mounting("db", "/data").apply(mounting("files", "/files").apply(spec)))
+                .service("dump", "db:1", spec -> {
+                    mounting("db", "/in").apply(spec).getTaskBuilder().getContainerBuilder().getMountsBuilder(0)
+                            .setReadOnly(true);
+                    return spec;
+                }).deploy();
+        assertThat(expectedBy("db")).isEmpty();
+
+        shop.runToEnd();
+        assertThat(expectedBy("db")).containsExactly("db");
+        assertThat(expectedBy("dump")).containsExactly("db");
+
+        shop.updateManually("db", replicas(0)).advance(30).cluster.put(SlotRelease.of(shop.state(),
+                shop.state().objectNamed(NamedObject.KindCase.VOLUME, "db").orElseThrow()));
+        assertThat(expectedBy("dump")).isEmpty();
+    }
+
+    @Test
+    void aRecreatedServiceOrOneWithVolumeElsewhereExpectsNothing() throws Exception {
+        shop.service("db", "db:1", mounting("db", "/data")).deploySuccessfully().remove();
+        shop.advance(30).deploy();
+        assertThat(expectedBy("db")).isEmpty();
+
+        shop.runToEnd();
+        shop.updateManually("db", spec -> {
+            spec.getTaskBuilder().getPlacementBuilder().setVolumesElsewhere(true);
+            return spec;
+        });
+        assertThat(expectedBy("db")).isEmpty();
     }
 }

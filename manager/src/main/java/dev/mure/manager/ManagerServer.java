@@ -4,6 +4,7 @@ import dev.mure.features.MureVersion;
 import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.StateDigest;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.DrainSurvey;
 import dev.mure.manager.api.control.EventWatches;
 import dev.mure.manager.api.control.ExplainCalls;
 import dev.mure.manager.api.control.Forecaster;
@@ -282,7 +283,8 @@ final class ManagerServer {
                 new NetworkCalls(ids, state),
                 new ImageCalls(state, agents.streams),
                 new DomainCalls(InstantSource.system()), new ReceiverCalls(cluster.decisions),
-                new NodeCalls(cluster.decisions, forecaster, nodeViews, cluster.raft, cluster.membership, leave),
+                new NodeCalls(cluster.decisions, forecaster, nodeViews, cluster.raft, cluster.membership, leave,
+                        new DrainSurvey(agents.queries, cluster.reads::stale)),
                 new ReadinessCalls(agents.queries, describeSwarm, state::nowMillis),
                 new SwarmCalls(cluster.reads, cluster.raft, leave, describeSwarm),
                 new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),

@@ -33,7 +33,7 @@ class BindMountIT {
     private final MureCli mure = cluster.cli();
 
     @Test
-    void staysOnItsNodeUntilADrainWhichIsReported() throws IOException {
+    void staysOnItsNodeUntilAConstraintFreesIt() throws IOException {
         Path data = Files.createDirectory(cluster.directory().resolve("data"));
         MureCli docker = mure.with("DOCKER_HOST", cluster.awaitLeader().host());
         docker.type(
@@ -55,13 +55,17 @@ class BindMountIT {
         assertThat(task.getNodeName()).isEqualTo(home);
 
         assertThat(mure.type("mure node update --availability drain " + home).err())
-                .contains(data + " will not move with it");
+                .contains("db.1 stops without a replacement: its data (" + data + ") is on " + home);
+        String free = "mure service update -d --constraint-add 'node.hostname!=" + home + "' db";
+        assertThat(mure.type("mure explain db").out().replaceAll("\\s+", " ")).contains(free);
+        mure.type(free).succeeded();
         task = awaitNewTask(task.getTask().getId());
         String notice =
                 "db.1 started on " + task.getNodeName() + ", but " + data + " on " + home + " did not move with it";
         assertThat(mure.type("mure events --since 1h --until 0s").succeeded()).contains(notice);
         List<String> advice = List.of("mure node update --availability active " + home,
-                "mure service update --constraint-add node.hostname==" + home + " db");
+                "mure service update --constraint-rm 'node.hostname!=" + home + "' --constraint-add node.hostname=="
+                        + home + " db");
         assertThat(mure.type("mure explain db").out().replaceAll("\\s+", " ")).contains(notice,
                 String.join(" && ", advice));
 

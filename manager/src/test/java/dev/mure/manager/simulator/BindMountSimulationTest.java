@@ -21,7 +21,6 @@ import dev.mure.v1.UpdateServiceRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,8 +45,9 @@ class BindMountSimulationTest {
     private record Operator(Simulation simulation) {
 
         void run() {
-            List<SimulatedDirectory> directories =
-                    Stream.of("db", "git", "wiki").map(name -> new SimulatedDirectory(simulation, name)).toList();
+            List<SimulatedDirectory> directories = List.of(new SimulatedDirectory(simulation, "db", "/data"),
+                    new SimulatedDirectory(simulation, "git", "/uploads"),
+                    new SimulatedDirectory(simulation, "wiki", "/cache"));
             directories.forEach(directory -> simulation.log().addListener(directory::onApplied));
             simulation.start();
             advance(2_000);
@@ -110,7 +110,7 @@ class BindMountSimulationTest {
             ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(directory.service());
             spec.getReplicatedBuilder().setReplicas(1);
             spec.getTaskBuilder().getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(0)).addMountsBuilder()
-                    .setType(Mount.Type.BIND).setSource(directory.path()).setTarget("/data");
+                    .setType(Mount.Type.BIND).setSource(directory.path()).setTarget(directory.target());
             request(survey(directory, spec.build()).inService(
                     new CreateService(directory.service(), spec.build(), new RequestLogin(Optional.empty()),
                             ResolvedImage.NONE)));

@@ -66,6 +66,26 @@ final class DataLocalityInvariant {
                 && node.equals(move.getSourceNodeId()) ? move.getTargetNodeId() : node);
     }
 
+    /** Checks that a replica that has just got its node gets no new copy of a volume that its service has elsewhere. */
+    static void checkPlacement(ClusterState before, ClusterState after, Task task) {
+        if (before.service(task.getServiceId()).isEmpty()
+                || before.revision(task.getServiceId(), task.getRevision()).isEmpty()
+                || !ObservedMounts.sharesVolume(before, task) || !ObservedMounts.sharesVolume(after, task)
+                || ObservedVolumes.awaitsMove(after, task)) {
+            return;
+        }
+        Set<String> earlier = ObservedVolumes.copiesOfReplicas(before, task);
+        Set<String> later = ObservedVolumes.copiesOfReplicas(after, task);
+        // Such a task may be writing to a copy of the slot's own, which is not listed yet.
+        boolean followsItsSlot = before.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+                .anyMatch(other -> TaskStates.occupiesNode(other) && other.getNodeId().equals(task.getNodeId()));
+        if (!earlier.isEmpty() && !later.isEmpty() && !followsItsSlot) {
+            Invariant.REPLICAS_SHARE_VOLUME.check(
+                    earlier.contains(task.getNodeId()) || later.contains(task.getNodeId()),
+                    "a replica gets a separate copy", task, later);
+        }
+    }
+
     private static boolean mayHaveWritten(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_STARTING
                 || task.getStatus().getContainer().getStarted();

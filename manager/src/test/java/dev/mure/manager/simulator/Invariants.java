@@ -110,6 +110,8 @@ final class Invariants {
             Optional<Task> previous = before.task(id);
             latest.map(Task::getServiceId).ifPresent(services::add);
             latest.map(Task::getNodeId).ifPresent(nodes::add);
+            latest.filter(task -> !task.getNodeId().isEmpty() && previous.map(Task::getNodeId).orElse("").isEmpty())
+                    .ifPresent(task -> DataLocalityInvariant.checkPlacement(before, after, task));
             if (latest.isPresent() && previous.isPresent()) {
                 checkMonotonic(previous.get(), latest.get());
                 checkStopReason(before, after, previous.get(), latest.get());

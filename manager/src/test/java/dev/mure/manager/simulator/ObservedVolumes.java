@@ -4,6 +4,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.PathUse;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reads where {@code volume ls} shows a task's data, and whether that data is being moved, for the oracles. */
@@ -63,7 +65,7 @@ final class ObservedVolumes {
                 && move.getTargetNodeId().equals(task.getNodeId()) && move.getEndedClockMillis() > millis);
     }
 
-    /** True if the task's volumes let it start on the node. */
+    /** True if the task's volumes and directories let it start on the node. */
     static boolean allows(ClusterState state, Task task, String nodeId) {
         Set<String> dataNodes = dataNodes(state, task);
         return (dataNodes.isEmpty() || dataNodes.contains(nodeId)) && !awaitsMove(state, task)
@@ -73,11 +75,14 @@ final class ObservedVolumes {
     }
 
     /**
-     * Returns the node with the data of the task's slot, or else the nodes with data of other services that no replica
-     * uses yet. Empty if the task may start anywhere.
+     * Returns the node with the data of the task's slot, or else the nodes of the replicas with which it shares a volume,
+     * or else the nodes with data of other services that no replica uses yet. Empty if the task may start anywhere.
      */
     static Set<String> dataNodes(ClusterState state, Task task) {
         TaskSpec spec = ObservedTasks.spec(state, task);
+        if (ObservedMounts.staysWithDirectory(state, task)) {
+            return directoryNode(state, task).stream().collect(Collectors.toSet());
+        }
         if (namesIn(spec).isEmpty() || !task.getOnlyNodeId().isEmpty() || spec.getPlacement().getVolumesElsewhere()) {
             return Set.of();
         }
@@ -101,7 +106,55 @@ final class ObservedVolumes {
                 ofOthers.add(copy.getNodeId());
             }
         }
-        return starting.isEmpty() ? ofOthers : starting;
+        if (!starting.isEmpty()) {
+            return starting;
+        }
+        Set<String> ofReplicas = ObservedMounts.sharesVolume(state, task) ? nodesOfReplicas(state, task) : Set.of();
+        return ofReplicas.isEmpty() ? ofOthers : ofReplicas;
+    }
+
+    /** Returns the nodes whose copies the service has used, unless the task's slot was released from them. */
+    static Set<String> copiesOfReplicas(ClusterState state, Task task) {
+        return copies(state, task).stream().filter(copy -> !isReleased(task, copy)
+                && users(copy).anyMatch(user -> user.getServiceId().equals(task.getServiceId())))
+                .map(VolumeHolder::getNodeId).collect(Collectors.toSet());
+    }
+
+    /** A copy that a replica uses comes before one that is idle. */
+    private static Set<String> nodesOfReplicas(ClusterState state, Task task) {
+        Set<String> inUse = new TreeSet<>();
+        for (Task other : state.tasksOfService(task.getServiceId())) {
+            if (other.getSlot() != task.getSlot() && !ObservedTasks.isReleased(state, other)
+                    && namesIn(ObservedTasks.spec(state, other)).equals(namesIn(ObservedTasks.spec(state, task)))) {
+                inUse.add(other.getNodeId());
+            }
+        }
+        copies(state, task).stream().filter(copy -> isReleased(task, copy) || copy.getOutdated() || copy.getDeleting())
+                .forEach(copy -> inUse.remove(copy.getNodeId()));
+        Set<String> listed = copiesOfReplicas(state, task);
+        if (!listed.isEmpty()) {
+            inUse.retainAll(listed);
+        }
+        return inUse.isEmpty() ? listed : inUse;
+    }
+
+    private static boolean isReleased(Task task, VolumeHolder copy) {
+        return copy.getReleasedSlotsList()
+                .contains(SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build());
+    }
+
+    /** Returns the node on which the slot last used its directory, unless that was removed or is excluded. */
+    private static Optional<String> directoryNode(ClusterState state, Task task) {
+        TaskSpec spec = ObservedTasks.spec(state, task);
+        Optional<String> recorded = directoryUses(state, task).map(PathUse::getNodeId).findFirst();
+        return recorded.or(() -> state.tasksOfSlot(task.getServiceId(), task.getSlot()).reversed().stream()
+                .filter(other -> (TaskStates.hasStarted(other) || (!ObservedTasks.isReleased(state, other)
+                        && other.getDesired().getState() != TaskState.TASK_STATE_READY))
+                        && ObservedTasks.spec(state, other).getContainer().getMountsList()
+                                .equals(spec.getContainer().getMountsList()))
+                .map(Task::getNodeId).findFirst())
+                .filter(id -> state.node(id).filter(node -> CapacityInvariant.meetsConstraints(spec, node))
+                        .isPresent());
     }
 
     private static boolean isUsedByAnotherReplica(ClusterState state, Task task, VolumeHolder copy) {
@@ -112,12 +165,15 @@ final class ObservedVolumes {
 
     /** True if the task's slot has run on the node with one of its bind mounts. */
     static boolean hasDirectoryOn(ClusterState state, Task task, String nodeId) {
+        return directoryUses(state, task).anyMatch(use -> use.getNodeId().equals(nodeId));
+    }
+
+    private static Stream<PathUse> directoryUses(ClusterState state, Task task) {
         List<String> paths =
                 ObservedTasks.spec(state, task).getContainer().getMountsList().stream().map(Mount::getSource).toList();
         return state.revisionsOf(task.getServiceId()).stream()
                 .flatMap(revision -> revision.getBindRecord().getUsesList().stream())
-                .anyMatch(use -> paths.contains(use.getPath()) && use.getNodeId().equals(nodeId)
-                        && use.getSlotsList().contains(task.getSlot()));
+                .filter(use -> paths.contains(use.getPath()) && use.getSlotsList().contains(task.getSlot()));
     }
 
     static Stream<SlotKey> users(VolumeHolder copy) {

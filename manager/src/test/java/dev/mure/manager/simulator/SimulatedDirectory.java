@@ -20,12 +20,14 @@ import java.util.TreeMap;
 
 /**
  * Models the directory of a service with at most one replica, which each node lacks, or has empty, stale or current.
- * Checks that a task goes to the current copy whenever its node accepts tasks, and that events report exactly the
- * starts on any other copy. A task writes from its reported start until it is asked to stop.
+ * Checks that a task goes to the current copy whenever its node accepts tasks, that it otherwise waits as its target
+ * demands, and that events report exactly the starts on any other copy.
+ * A task writes from its reported start until it is asked to stop.
  */
 final class SimulatedDirectory {
 
     private final String service;
+    private final String target;
     private final Map<String, PathCopy> copies = new TreeMap<>();
     private final List<String> expectedEvents = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
@@ -37,8 +39,9 @@ final class SimulatedDirectory {
     private String currentNode = "";
     private boolean used;
 
-    SimulatedDirectory(Simulation simulation, String service) {
+    SimulatedDirectory(Simulation simulation, String service, String target) {
         this.service = service;
+        this.target = target;
         List<SimulatedAgent> agents = new ArrayList<>(simulation.agents());
         Collections.shuffle(agents, simulation.random());
         for (SimulatedAgent agent : agents) {
@@ -56,6 +59,10 @@ final class SimulatedDirectory {
 
     String service() {
         return service;
+    }
+
+    String target() {
+        return target;
     }
 
     String path() {
@@ -107,6 +114,11 @@ final class SimulatedDirectory {
             if (assigned && available && !followsFirstTask) {
                 Invariant.TASK_FOLLOWS_DIRECTORY.check(task.getNodeId().equals(currentNode),
                         "a task is placed away from its data", task, currentNode);
+            }
+            if (assigned && used && !available && !target.equals("/cache")) {
+                Invariant.NO_EMPTY_DIRECTORY.check(
+                        !target.equals("/data") && copyOn(task.getNodeId()).getKind() == PathCopy.Kind.CONTENT,
+                        "a task leaves its directory", task, currentNode);
             }
         }
         transaction.getEventsList().stream().flatMap(event -> event.getAttributesList().stream()).map(Label::getValue)

@@ -36,11 +36,7 @@ final class SimulatedVolumes {
         if (volumesEnabled && random.nextInt(4) > 0) {
             addVolume(spec);
         } else if (bindMountsEnabled && random.nextInt(4) > 0) {
-            spec.getContainerBuilder()
-                    .addMounts(Mount.newBuilder()
-                            .setType(Mount.Type.BIND)
-                            .setSource(PATHS.get(random.nextInt(PATHS.size())))
-                            .setTarget("/data"));
+            addMount(spec, Mount.Type.BIND, PATHS.get(random.nextInt(PATHS.size())));
         }
     }
 
@@ -53,12 +49,14 @@ final class SimulatedVolumes {
         }
     }
 
+    /** The last volume and the last path are never exclusive. */
+    private static void addMount(TaskSpec.Builder spec, Mount.Type type, String source) {
+        spec.getContainerBuilder().addMountsBuilder().setType(type).setSource(source)
+                .setTarget(source.endsWith("2") ? "/uploads" : "/data");
+    }
+
     private void addVolume(TaskSpec.Builder spec) {
-        spec.getContainerBuilder()
-                .addMounts(Mount.newBuilder()
-                        .setType(Mount.Type.VOLUME)
-                        .setSource("volume" + random.nextInt(3))
-                        .setTarget("/data"));
+        addMount(spec, Mount.Type.VOLUME, "volume" + random.nextInt(3));
         if (random.nextInt(8) == 0) {
             spec.getPlacementBuilder().setVolumesElsewhere(true);
         }

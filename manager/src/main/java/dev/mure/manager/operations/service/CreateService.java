@@ -97,7 +97,8 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
                         image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(
                         InheritedHealthCheck.warnings(spec, image.details().orElse(ImageDetails.getDefaultInstance())))
-                .addAllWarnings(SpecWarnings.of(pending, spec))
+                .addAllWarnings(
+                        SpecWarnings.of(pending, spec, image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, id, spec))
                 .build());
     }

@@ -52,6 +52,26 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
         return extend(decision, this::storeInService);
     }
 
+    /** Extends a request that changes no service, and so has nothing to warn of. */
+    public <R extends Message> Decision<R> inExistingServices(Decision<R> decision) {
+        return (pending, nowMillis) -> {
+            DecisionResult<R> result = decision.decide(pending, nowMillis);
+            if (result.mutations().isEmpty()) {
+                return result;
+            }
+            ClusterState after = NextState.of(pending, result.mutations(), nowMillis);
+            List<Mutation> mutations = new ArrayList<>(result.mutations());
+            for (ServiceSpec spec : specs) {
+                Set<String> paths = pathsOf(List.of(spec));
+                List<PathCopy> own = copies.stream().filter(copy -> paths.contains(copy.getPath())).toList();
+                if (!own.isEmpty() && after.serviceByName(spec.getName()).isPresent()) {
+                    mutations.addAll(new SurveyedPaths(List.of(spec), own).storeInService(pending, after));
+                }
+            }
+            return ExtendedResult.of(pending, result, mutations, List.of());
+        };
+    }
+
     /** Extends the deployment or rollback of a stack. */
     public <R extends Message> Decision<R> inStack(String stack, Decision<R> decision) {
         return extend(decision, (before, after) -> storeInStack(stack, before, after));

@@ -336,7 +336,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                         imageDetails(pending, service, revision, mutations)))
                 .addAllWarnings(warnings)
                 .addAllWarnings(ProtectionWarnings.of(pending, mutations))
-                .addAllWarnings(SpecWarnings.of(pending, request.getSpec()))
+                .addAllWarnings(SpecWarnings.of(pending, request.getSpec(),
+                        imageDetails(pending, service, revision, mutations)))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))
                 .build();
         UpdateGoal goal = effect == Effect.UNCHANGED && repeatsUpdate(pending, service)

@@ -175,8 +175,9 @@ final class NodeRanking {
             List<Task> inTheWay = others.stream().filter(other -> other.getNodeId().equals(own.nodeId())).toList();
             NodeCapacity freed = own.capacity.copy();
             inTheWay.forEach(other -> freed.exclude(state.demandOf(other)));
-            Optional<String> path =
-                    binds.findContentLeftBehind(task, old, findBest(task, taskClass, takenOver).map(Candidate::nodeId));
+            Optional<String> next = findBest(task, taskClass, takenOver).map(Candidate::nodeId);
+            Optional<String> path = binds.findContentLeftBehind(task, old, next)
+                    .or(() -> data.bindingDirectories(task).keySet().stream().filter(_ -> next.isEmpty()).findFirst());
             if (path.isPresent() && freed.hasCapacity(required, ResourceDemand.NONE)) {
                 return Optional
                         .of(new InPlaceUpdates.Blocker(own.capacity.node(), ExpandedSpec.expand(state, old, path.get()),
@@ -201,18 +202,20 @@ final class NodeRanking {
         String reason = takenOver.isEmpty()
                 ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
                 : reason(task, taskClass, takenOver);
-        if (taskClass.data.required().isPresent()) {
+        Optional<Node> awaited = awaitedNode(task, taskClass.data);
+        if (taskClass.data.required().isPresent() && awaited.isEmpty()) {
             return new Refusal(Code.WAITING_FOR_DATA, new DataWaitReason(state, data).describe(task, reason));
         }
-        return awaitedNode(task, taskClass.data)
+        return awaited
                 .map(node -> new Refusal(Code.WAITING_FOR_DATA,
                         "waiting for " + node.getName() + ", which has the data of its bind mounts: " + reason))
                 .orElse(new Refusal(Code.NO_SUITABLE_NODE, reason));
     }
 
+    /** Returns the node for which the task waits a while, although its data allows others. */
     private Optional<Node> awaitedNode(Task task, DataNodes allowed) {
         return binds.awaitedNode(task, nowMillis).map(BindLocator.AwaitedNode::node)
-                .filter(node -> allowed.allows(node.getId()));
+                .filter(node -> allowed.allows(node.getId()) && !allowed.isOnly(node.getId()));
     }
 
     private TaskClass classify(Task task) {
@@ -294,6 +297,7 @@ final class NodeRanking {
             Map<String, ResourceDemand> takenOver) {
         List<NetworkAddress> addresses = candidate.capacity.reserve(requirements, takenOver(takenOver, candidate));
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
+        data.recordPlacement(task, candidate.nodeId());
         binds.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
         outgoingOf(task).addPredecessorOf(task);

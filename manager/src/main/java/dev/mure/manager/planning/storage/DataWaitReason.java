@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -46,42 +47,52 @@ public final class DataWaitReason {
                             : VolumeMoves.describe(state, move.get());
         }
         Map<String, SortedSet<String>> nodesByVolume = dataLocator.bindingVolumes(task);
-        String volumes = String.join(", ", nodesByVolume.keySet());
-        SortedSet<String> nodes = new TreeSet<>(nodesByVolume.values().iterator().next());
-        for (Set<String> holders : nodesByVolume.values()) {
+        Map<String, SortedSet<String>> nodesByPath = dataLocator.bindingDirectories(task);
+        Map<String, SortedSet<String>> nodesBySource = new TreeMap<>(nodesByVolume);
+        nodesBySource.putAll(nodesByPath);
+        if (nodesBySource.isEmpty()) {
+            return schedulerReason;
+        }
+        String sources = String.join(", ", nodesBySource.keySet());
+        SortedSet<String> nodes = new TreeSet<>(nodesBySource.values().iterator().next());
+        for (Set<String> holders : nodesBySource.values()) {
             nodes.retainAll(holders);
         }
         if (nodes.isEmpty()) {
-            return "its data is not in one place (" + nodesByVolume.entrySet()
+            return "its data is not in one place (" + nodesBySource.entrySet()
                     .stream()
                     .map(volume -> volume.getKey() + " on " + names(volume.getValue()))
                     .collect(Collectors.joining(", ")) + ")"
                     + "; 'mure explain' shows how to bring it together" + adviseOnLoss(nodesByVolume);
         }
         if (nodes.stream().noneMatch(node -> dataLocator.meetsConstraints(task, node))) {
-            return "its data (" + volumes + ") is on " + names(nodes) + ", but its constraints require another node"
+            return "its data (" + sources + ") is on " + names(nodes) + ", but its constraints require another node"
                     + "; change them, or see 'mure explain' for how to move the data";
         }
         List<Optional<String>> problems = nodes.stream().map(node -> describeUnavailability(node)).toList();
-        return "its data (" + volumes + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
+        return "its data (" + sources + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
                 ? ": " + schedulerReason
-                : ", " + problems.getFirst().orElseThrow() + adviseOnNode(task, nodes.getFirst(), nodesByVolume));
+                : ", " + problems.getFirst().orElseThrow()
+                        + adviseOnNode(task, nodes.getFirst(), nodesByVolume, nodesByPath));
     }
 
-    private String adviseOnNode(Task task, String nodeId, Map<String, SortedSet<String>> nodesByVolume) {
+    private String adviseOnNode(Task task, String nodeId, Map<String, SortedSet<String>> nodesByVolume,
+            Map<String, SortedSet<String>> nodesByPath) {
         Optional<Node> node = state.node(nodeId).filter(existing -> !existing.getLeaving());
         if (node.isEmpty()) {
             return (state.node(nodeId).isPresent() ? "; join that machine again to keep the data" : "")
-                    + adviseOnLoss(nodesByVolume);
+                    + adviseOnLoss(nodesByVolume) + adviseOnLostPaths(nodeId, nodesByPath);
         }
         NodeUnavailability.Kind kind = NodeUnavailability.of(node.get()).orElseThrow().kind();
         if (kind != NodeUnavailability.Kind.DRAINED && kind != NodeUnavailability.Kind.PAUSED) {
-            return "; bring that node back to keep the data" + adviseOnLoss(nodesByVolume);
+            return "; bring that node back to keep the data" + adviseOnLoss(nodesByVolume)
+                    + adviseOnLostPaths(nodeId, nodesByPath);
         }
         // The data is intact and one command away, so nothing suggests giving it up.
         String name = ShellQuoting.quote(NodeReference.of(state, node.get()));
         String advice = "; 'mure node update --availability active " + name + "' starts it there";
-        if (kind == NodeUnavailability.Kind.DRAINED && mayMove(task, nodeId, nodesByVolume.keySet())) {
+        if (kind == NodeUnavailability.Kind.DRAINED && nodesByPath.isEmpty()
+                && mayMove(task, nodeId, nodesByVolume.keySet())) {
             advice += "; 'mure node update --availability drain --move-volumes " + name + "' moves the data";
         }
         return advice;
@@ -98,6 +109,9 @@ public final class DataWaitReason {
 
     /** Advises on data that may be gone for good. A backup or an outdated copy loses less than an empty volume. */
     private String adviseOnLoss(Map<String, SortedSet<String>> nodesByVolume) {
+        if (nodesByVolume.isEmpty()) {
+            return "";
+        }
         Optional<String> restore = adviseRestore(nodesByVolume);
         if (restore.isPresent()) {
             return restore.get();
@@ -112,6 +126,16 @@ public final class DataWaitReason {
             }
         }
         return advice + "; " + releaseCommand(nodesByVolume) + " lets it start empty elsewhere";
+    }
+
+    /** Only a node that is down can be removed, and that frees the task only if no other node has the paths. */
+    private String adviseOnLostPaths(String nodeId, Map<String, SortedSet<String>> nodesByPath) {
+        return state.node(nodeId)
+                .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN && !nodesByPath.isEmpty()
+                        && nodesByPath.values().stream().allMatch(nodes -> nodes.size() == 1))
+                .map(node -> "; 'mure node rm " + ShellQuoting.quote(NodeReference.of(state, node)) + "' gives up "
+                        + String.join(", ", nodesByPath.keySet()))
+                .orElse("");
     }
 
     private static String releaseCommand(Map<String, SortedSet<String>> nodesByVolume) {

@@ -3,6 +3,7 @@ package dev.mure.manager.api.common;
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.DrainSurvey;
 import dev.mure.manager.api.control.EventWatches;
 import dev.mure.manager.api.control.ExplainCalls;
 import dev.mure.manager.api.control.Forecaster;
@@ -358,8 +359,7 @@ public final class InMemoryManager implements AutoCloseable {
                 new ImportCalls(ids, state::nowMillis), new DomainCalls(InstantSource.system()),
                 new ReceiverCalls(decisions),
                 new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,
-                        membership,
-                        leave),
+                        membership, leave, new DrainSurvey(this::queryAgent, reads::stale)),
                 new ReadinessCalls(this::queryAgent,
                         new DescribeSwarm(leaderClient, GetSwarmStatusResponse::getDefaultInstance), state::nowMillis),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(leaderClient,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.state.store.ClusterState;
@@ -137,9 +138,11 @@ class HostPathsTest extends SampleServicesFixture {
     @Test
     void thePlanOfADrainNamesThePathsThatStay() {
         addAgentsWithCopies();
+        ServiceSpec.Builder disposable = mounting("git", "/git/{{.Task.Slot}}").toBuilder();
+        disposable.getTaskBuilder().getPlacementBuilder().setVolumesElsewhere(true);
         String id = control
                 .createService(
-                        CreateServiceRequest.newBuilder().setSpec(mounting("git", "/git/{{.Task.Slot}}")).build())
+                        CreateServiceRequest.newBuilder().setSpec(disposable.build()).build())
                 .getId();
         addTask("t1", id, 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "fresh");
 
@@ -148,6 +151,27 @@ class HostPathsTest extends SampleServicesFixture {
                 .build());
 
         assertThat(plan.getTasks(0).getPathsLeftBehindList()).containsExactly("/git/1");
+    }
+
+    @Test
+    void aDrainAndItsPlanGoByWhatTheNodesHaveAtThatMoment() {
+        addAgentsWithCopies();
+        AgentQueries withCopies = manager.agents;
+        manager.agents =
+                (_, query, _) -> AgentResponse.newBuilder().setMissingPaths(query.getFindMissingPaths()).build();
+        ServiceSpec.Builder spec = mounting("git", "/git").toBuilder();
+        spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget("/repositories");
+        String id = control.createService(CreateServiceRequest.newBuilder().setSpec(spec).build()).getId();
+        addTask("t1", id, 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "fresh");
+        manager.agents = withCopies;
+        UpdateNodeRequest drain =
+                UpdateNodeRequest.newBuilder().setNode("fresh").setAvailability(Node.Availability.DRAIN).build();
+
+        assertThat(control.planNodeUpdate(PlanNodeUpdateRequest.newBuilder().setUpdate(drain).build()).getTasks(0)
+                .getToNodeName()).isEqualTo("stale");
+        assertThat(nodesWithData("git", spec.build())).isEmpty();
+        control.updateNode(drain);
+        assertThat(nodesWithData("git", spec.build())).containsExactly("fresh");
     }
 
     @Test

@@ -17,6 +17,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.CreateRunRequest;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Job;
+import dev.mure.v1.Mount;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -189,6 +190,22 @@ class VolumeMoveTest {
         assertThat(cluster.started()).isEqualTo(name.equals("second service") ? "n2 n2" : "n2");
         assertThat(web.state().rollouts()).noneMatch(rollout -> RolloutStates.isPaused(rollout)
                 || RolloutStates.isInProgress(rollout) || rollout.hasFailure());
+    }
+
+    @Test
+    void aTaskDoesNotFollowItsVolumeWithoutItsDirectoryUnlessAConstraintSaysSo() throws Exception {
+        web.update(spec -> {
+            spec.getContainerBuilder().addMountsBuilder().setType(Mount.Type.BIND).setSource("/srv/wal")
+                    .setTarget("/wal");
+            return spec;
+        }).settleFor(12_000);
+        assertThatThrownBy(() -> cluster.moveTo("n2")).hasMessageContaining("web.1 also uses /srv/wal, which would stay"
+                + " on n1: copy that, and run 'mure service update -d --constraint-add 'node.hostname!=n1' web' first");
+
+        web.update(spec -> spec.setPlacement(Placement.newBuilder().addConstraints("node.hostname!=n1"))).settle();
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settleFor(12_000);
+
+        assertThat(cluster.started()).isEqualTo("n2");
     }
 
     @Test

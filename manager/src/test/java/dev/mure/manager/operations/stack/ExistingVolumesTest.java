@@ -477,14 +477,14 @@ class ExistingVolumesTest {
     }
 
     @Test
-    void furtherReplicasSpreadAndALaterServiceJoinsTheFirst() throws RejectedException {
+    void furtherReplicasAndALaterServiceJoinTheFirst() throws RejectedException {
         has("n2", copy("data", 2));
         shop.service("app", "app:1", mounting("data", spec -> spec.getReplicatedBuilder().setReplicas(2)))
                 .service("cron", "cron:1", mounting("data"), "app");
 
         deploy();
 
-        assertThat(placement()).isEqualTo("app.1=n2 app.2=n1 cron.1=n2");
+        assertThat(placement()).isEqualTo("app.1=n2 app.2=n2 cron.1=n2");
         assertThat(explain()).isEmpty();
     }
 

@@ -73,8 +73,16 @@ class MountTableTest {
             case "read-only named volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").setReadOnly(true);
             case "network volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").getVolumeOptionsBuilder()
                     .getDriverConfigBuilder().setName("rclone");
-            case "directory" -> copy.setFile(false);
-            case "path that mure cannot inspect" -> copy.clearKind();
+            case "directory", "exclusive directory" -> copy.setFile(false);
+            case "directory that is empty elsewhere" -> {
+                mount.setTarget("/files");
+                emptyOnN2 = true;
+            }
+            case "directory that has content elsewhere" -> mount.setTarget("/files");
+            case "scratch directory" -> {
+                mount.setTarget("/cache");
+                emptyOnN2 = true;
+            }
             case "directory on shared storage" -> copy.setShared(true);
             case "changing file on shared storage" -> copy.setFile(true).setShared(true);
             case "changing file" -> copy.setFile(true);

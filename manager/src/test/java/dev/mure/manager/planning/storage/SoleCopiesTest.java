@@ -8,6 +8,7 @@ import dev.mure.manager.planning.images.ImageScenario;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.Placement;
 import dev.mure.v1.SoleCopy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -55,7 +56,8 @@ class SoleCopiesTest {
     void aDirectoryStaysUntilAForcedUpdateGivesItUp() {
         Scenario cluster = mounting(Mount.Type.BIND, "/srv/db");
         assertThat(onlyOn(cluster, "n1")).containsExactly("directory /srv/db of service web");
-        cluster.availability("n1", Node.Availability.DRAIN).settleFor(60_000);
+        cluster.update(task -> task.setPlacement(Placement.newBuilder().addConstraints("node.hostname!=n1")))
+                .availability("n1", Node.Availability.DRAIN).settleFor(60_000);
         assertThat(SoleCopies.on(cluster.state(), "n1").getFirst().getHint())
                 .endsWith("'mure service update --force web'");
         cluster.update(task -> task.setForceUpdate(1)).settleFor(60_000);

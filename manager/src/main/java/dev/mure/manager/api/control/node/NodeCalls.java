@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.DrainSurvey;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
@@ -12,6 +13,7 @@ import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.forecast.DrainRisks;
 import dev.mure.manager.planning.forecast.NodeForecast;
 import dev.mure.manager.planning.storage.location.BindLocator;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -30,6 +32,7 @@ import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateNodeResponse;
 import io.grpc.StatusException;
 import java.util.Comparator;
+import java.util.List;
 
 /** Handles the Control API calls for nodes. */
 public final class NodeCalls implements ControlMethods.MethodGroup {
@@ -39,6 +42,7 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
     private final KnownLeader leadership;
     private final Membership membership;
     private final VoterRemoval voterRemoval;
+    private final DrainSurvey drainSurvey;
     private final NodePlans plans;
 
     /**
@@ -49,13 +53,14 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
      */
     public NodeCalls(Decisions decisions, Forecaster forecaster, NodeViews views, KnownLeader leadership,
             Membership membership,
-            LeaveSwarm leaveSwarm) {
+            LeaveSwarm leaveSwarm, DrainSurvey drainSurvey) {
         this.views = views;
         this.decisions = decisions;
         this.leadership = leadership;
         this.membership = membership;
         this.voterRemoval = new VoterRemoval(decisions, membership, leaveSwarm);
-        this.plans = new NodePlans(forecaster, leadership);
+        this.drainSurvey = drainSurvey;
+        this.plans = new NodePlans(forecaster, leadership, drainSurvey);
     }
 
     @Override
@@ -75,7 +80,7 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
             OutcomeUnknownException, StatusException, InterruptedException {
         IdempotentRequest<UpdateNodeResponse> idempotent =
                 new IdempotentRequest<>(ControlGrpc.getUpdateNodeMethod(), request);
-        UpdateNode update = new UpdateNode(request);
+        Decision<UpdateNodeResponse> update = drainSurvey.extend(new UpdateNode(request), request);
         if (request.getRole() != CertificateRole.CERTIFICATE_ROLE_WORKER) {
             return idempotent.commit(decisions, update, LeaderForwarding.timeLeft());
         }
@@ -86,11 +91,11 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
     }
 
     /** Predicts the effect on a node's tasks if the node is drained or its labels change. */
-    private record NodePlans(Forecaster forecaster, KnownLeader leadership) {
+    private record NodePlans(Forecaster forecaster, KnownLeader leadership, DrainSurvey drainSurvey) {
 
         PlanNodeUpdateResponse plan(UpdateNodeRequest update)
                 throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-            DryRun<UpdateNodeResponse> dryRun = forecaster.dryRun(new UpdateNode(update));
+            DryRun<UpdateNodeResponse> dryRun = forecaster.dryRun(drainSurvey.extend(new UpdateNode(update), update));
             ClusterState state = dryRun.state();
             NodeForecast forecast =
                     forecaster.simulate(canContinue -> NodeForecast.of(state, dryRun.result().response().getId(),
@@ -116,8 +121,11 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
         private static PlannedDeparture toPlannedDeparture(ClusterState state, NodeForecast forecast,
                 BindLocator binds, NodeForecast.Departure departure) {
             Task task = departure.task();
+            List<String> leftBehind = departure.fate() == PlannedDeparture.Fate.STRANDED
+                    ? List.of()
+                    : binds.pathsLeftBehind(task, task.getNodeId(), departure.toNodeId());
             return PlannedDeparture.newBuilder()
-                    .addAllPathsLeftBehind(binds.pathsLeftBehind(task, task.getNodeId(), departure.toNodeId()).stream()
+                    .addAllPathsLeftBehind(leftBehind.stream()
                             .map(path -> ExpandedSpec.expand(state, task, path)).toList())
                     .setServiceName(state.service(task.getServiceId()).map(Service::getName).orElse(""))
                     .setSlot(task.getSlot())

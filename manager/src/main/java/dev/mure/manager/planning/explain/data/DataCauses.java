@@ -96,9 +96,13 @@ public final class DataCauses {
 
     /** Recommends a move for a task that cannot run where its data is, or the outdated copy if that data is gone. */
     public Optional<Advice> adviseOnData(Task task, Optional<Node> dataNode) {
+        SortedMap<String, SortedSet<String>> paths = locator.bindingDirectories(task);
+        if (dataNode.isPresent() && !paths.isEmpty()) {
+            return Optional.of(adviseOnDirectories(task, paths.keySet(), dataNode.get()));
+        }
         SortedMap<String, SortedSet<String>> volumes = locator.bindingVolumes(task);
         if (volumes.isEmpty()) {
-            return Optional.empty();
+            return adviseOnScatteredDirectories(task, paths);
         }
         String volume = volumes.firstKey();
         if (dataNode.isEmpty()) {
@@ -108,7 +112,8 @@ public final class DataCauses {
                     .map(node -> new Advice("return to the outdated copy on " + nodeName(node)
                             + ", which lacks everything that was written since it was moved",
                             moves.moveCommand(volume, "", node, true)))
-                    .or(() -> adviseOnScatteredData(task, volumes));
+                    .or(() -> adviseOnScatteredData(task, volumes, paths))
+                    .or(() -> adviseOnScatteredDirectories(task, paths));
         }
         Node holder = dataNode.get();
         boolean drained = holder.getAvailability() == Node.Availability.DRAIN;
@@ -122,11 +127,30 @@ public final class DataCauses {
         return adviseOnTransfers(task, transfers);
     }
 
-    /** Recommends a move that brings two of a task's volumes to one node. */
-    private Optional<Advice> adviseOnScatteredData(Task task, SortedMap<String, SortedSet<String>> volumes) {
+    /** Mure moves no directory, so the user copies it, and then frees the task with a constraint. */
+    private Advice adviseOnDirectories(Task task, Set<String> paths, Node holder) {
+        Service service = state.service(task.getServiceId()).orElseThrow();
+        return new Advice(
+                "copy " + String.join(", ", paths) + " to another node if you need it, and keep"
+                        + " the service off " + holder.getName()
+                        + Advice.inComposeFile(service, "deploy.placement.constraints"),
+                "mure service update -d " + ConstraintFlags.add("node.hostname!=" + holder.getName())
+                        + service.getName());
+    }
+
+    private Optional<Advice> adviseOnScatteredDirectories(Task task, SortedMap<String, SortedSet<String>> paths) {
+        return paths.entrySet().stream().findFirst().flatMap(path -> state.node(path.getValue().first())
+                .map(holder -> adviseOnDirectories(task, Set.of(path.getKey()), holder)));
+    }
+
+    /** Recommends a move that brings one of a task's volumes to its other data. */
+    private Optional<Advice> adviseOnScatteredData(Task task, SortedMap<String, SortedSet<String>> volumes,
+            SortedMap<String, SortedSet<String>> paths) {
+        List<SortedSet<String>> locations = new ArrayList<>(volumes.values());
+        locations.addAll(paths.values());
         List<Transfer> transfers = new ArrayList<>();
         volumes.forEach((volume, sources) -> {
-            for (SortedSet<String> others : volumes.values()) {
+            for (SortedSet<String> others : locations) {
                 if (Collections.disjoint(sources, others) && state.node(others.first()).isPresent()) {
                     transfers.add(new Transfer(volume, sources.first(), others.first()));
                 }
@@ -164,7 +188,7 @@ public final class DataCauses {
                 keepLine(switchCommand(List.of(service), released, transfer.targetId))));
     }
 
-    /** Returns the notes on the service's volumes that other services use in other copies. */
+    /** Returns the notes on the service's volumes that other services, or its own replicas, use in other copies. */
     public List<Cause> splitVolumes(Service service) {
         if (splits == null) {
             splits = new HashMap<>();
@@ -172,6 +196,9 @@ public final class DataCauses {
                 Map<String, List<Service>> users = SplitVolumes.of(state, volume);
                 for (Service user : users.values().stream().flatMap(List::stream).distinct().toList()) {
                     splits.computeIfAbsent(user.getId(), _ -> new ArrayList<>()).add(split(volume.getName(), users));
+                }
+                for (Service user : SplitVolumes.withSplitReplicas(state, volume)) {
+                    splits.computeIfAbsent(user.getId(), _ -> new ArrayList<>()).add(splitReplicas(volume.getName()));
                 }
             }
         }
@@ -213,6 +240,14 @@ public final class DataCauses {
                 "volume " + volume + " is not shared: its services use separate copies on " + usersByNode.size()
                         + " nodes",
                 () -> adviseOnSplit(volume, usersByNode));
+    }
+
+    private static Cause splitReplicas(String volume) {
+        return new Cause(ProblemKind.VOLUME_SPLIT, Urgency.URGENCY_NOTE,
+                "volume " + volume + " is not shared: the replicas use separate copies on several nodes",
+                () -> new Advice("to unite it, scale the service to 0, merge the files into one copy, constrain the"
+                        + " service to its node, run 'mure volume release " + volume + "', and scale it up again; if"
+                        + " separate copies are intended, set a limit of replicas per node", ""));
     }
 
     private Advice adviseOnSplit(String volume, Map<String, List<Service>> usersByNode) {

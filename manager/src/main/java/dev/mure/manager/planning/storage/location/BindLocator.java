@@ -39,8 +39,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rates nodes by the data of a task's bind mounts. Unlike a volume, a path only attracts a task, because it may be on
- * storage that all nodes share. In order, a task prefers:
+ * Rates the nodes that {@link DirectoryTies} allows by the data of a task's bind mounts. In order, a task prefers:
  *
  * <ol>
  * <li>the node on which its slot last started with its writable paths or, for a path that does not
@@ -274,7 +273,7 @@ public final class BindLocator {
     }
 
     /** Returns the node on which the slot last used each path. Until the record names the slot, its tasks decide. */
-    private Map<String, String> lastNodes(Task task) {
+    Map<String, String> lastNodes(Task task) {
         Mounts mounts = mountsOf(task).orElse(null);
         if (mounts == null) {
             return Map.of();
@@ -283,7 +282,7 @@ public final class BindLocator {
         for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
             // A pending task must assume that its predecessor is about to write.
             if (TaskStates.hasStarted(other)
-                    || (EffectiveTaskState.isUnassigned(task) && EffectiveTaskState.mayBeRunning(state, other))) {
+                    || (EffectiveTaskState.isUnassigned(task) && DataLocator.mayHaveStarted(state, other))) {
                 dataPaths(other).forEach(path -> nodes.put(path, other.getNodeId()));
             }
         }

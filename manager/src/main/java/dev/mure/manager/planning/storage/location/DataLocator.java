@@ -24,14 +24,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides on which nodes a task may run, given where the data of its local volumes is. For each volume, the first rule
- * that applies decides:
+ * Decides on which nodes a task may run, given where the data of its local volumes and its {@linkplain DirectoryTies
+ * directories} is. For each volume, the first rule that applies decides:
  *
  * <ol>
  * <li><b>Own data.</b> The task's slot has used the volume on a node, and must return there.
+ * <li><b>Shared data.</b> The replicas {@linkplain ReplicaVolumes write the volume together}, and other slots have it.
+ * The task must run on one of their nodes.
  * <li><b>Inherited data.</b> Some nodes have data that only other services used, for example a removed one. The task
  * must run on one of them, unless other slots of its service have taken them all. Data that was found on a
  * node comes first, but does not bind a task whose constraints exclude that node.
@@ -48,14 +51,18 @@ public final class DataLocator {
 
     private final ClusterState state;
     private final MoveFence fence;
+    private final ReplicaVolumes replicas;
+    private final DirectoryTies directories;
     private final Map<String, VolumeIndex> indexes = new HashMap<>();
 
     public DataLocator(ClusterState state) {
         this.state = state;
         this.fence = new MoveFence(state);
+        this.replicas = new ReplicaVolumes(state);
+        this.directories = new DirectoryTies(state);
     }
 
-    /** Returns the nodes that all of the task's volumes allow. */
+    /** Returns the nodes that all of the task's volumes and directories allow. */
     public DataNodes allowedNodes(Task task) {
         return allowedNodes(task, liveTasksInState(task));
     }
@@ -66,6 +73,30 @@ public final class DataLocator {
      * @param liveTasks returns the number of the service's live tasks on a node
      */
     public DataNodes allowedNodes(Task task, ToIntFunction<String> liveTasks) {
+        DataNodes allowed = allowedByVolumes(task, liveTasks);
+        for (SortedSet<String> nodes : bindingDirectories(task, allowed).values()) {
+            allowed = allowed.intersect(DataNodes.among(nodes));
+        }
+        return allowed;
+    }
+
+    /** Lets the other replicas follow a placement that is not in the state yet. */
+    public void recordPlacement(Task task, String nodeId) {
+        replicas.recordPlacement(task, nodeId);
+    }
+
+    /** Returns the expanded paths of the bind mounts that restrict the task, each with the nodes that it allows. */
+    public SortedMap<String, SortedSet<String>> bindingDirectories(Task task) {
+        return bindingDirectories(task, allowedByVolumes(task, liveTasksInState(task)));
+    }
+
+    /** A move has checked the directories at its start. */
+    private SortedMap<String, SortedSet<String>> bindingDirectories(Task task, DataNodes byVolumes) {
+        SortedMap<String, SortedSet<String>> ties = directories.of(task, byVolumes.required().isEmpty());
+        return ties.isEmpty() || moveOf(task).isEmpty() ? ties : new TreeMap<>();
+    }
+
+    private DataNodes allowedByVolumes(Task task, ToIntFunction<String> liveTasks) {
         DataNodes allowed = DataNodes.ANY;
         for (String volume : LocalVolumes.of(state, task)) {
             Optional<SortedSet<String>> required =
@@ -122,7 +153,7 @@ public final class DataLocator {
                 .anyMatch(node -> !node.equals(task.getNodeId()));
     }
 
-    /** Returns the volumes to which rule 1 or 2 applies, each with the nodes that it requires. For a task that waits for its data. */
+    /** Returns the volumes that restrict a task which waits for its data, each with the nodes that it requires. */
     public SortedMap<String, SortedSet<String>> bindingVolumes(Task task) {
         SortedMap<String, SortedSet<String>> nodesByVolume = new TreeMap<>();
         for (String volume : LocalVolumes.of(state, task)) {
@@ -143,6 +174,12 @@ public final class DataLocator {
         if (ownNode.isPresent()) {
             return Optional.of(new TreeSet<>(Set.of(ownNode.get())));
         }
+        if (replicas.isShared(task, volume)) {
+            SortedSet<String> shared = nodesOfReplicas(volume, task);
+            if (!shared.isEmpty()) {
+                return Optional.of(shared);
+            }
+        }
         NavigableSet<String> inheritable = new TreeSet<>();
         for (String node : index(volume).nodesUsedOnlyByOthers(task.getServiceId())) {
             boolean takenByAnotherSlot = liveTasks.applyAsInt(node) > liveTasksOfSlot(task, node)
@@ -158,6 +195,23 @@ public final class DataLocator {
             found.ifPresent(inheritable::remove);
         }
         return inheritable.isEmpty() ? Optional.empty() : Optional.of(inheritable);
+    }
+
+    /**
+     * Prefers the recorded copies that are in use to those of slots that were scaled away. Tasks alone count only
+     * while there is no record, because a cancelled move leaves some on its target.
+     */
+    private SortedSet<String> nodesOfReplicas(String volume, Task task) {
+        VolumeIndex index = index(volume);
+        SortedSet<String> placed = replicas.nodesOfOtherSlots(task, volume);
+        placed.removeIf(node -> index.isReleased(task, node) || index.closedNodes.containsKey(node));
+        SortedSet<String> recorded = index.nodesUsedBy(task.getServiceId());
+        recorded.removeIf(node -> index.isReleased(task, node));
+        if (recorded.isEmpty()) {
+            return placed;
+        }
+        placed.retainAll(recorded);
+        return placed.isEmpty() ? recorded : placed;
     }
 
     /** True if the node meets the task's constraints, regardless of its availability, or was removed. */
@@ -194,14 +248,18 @@ public final class DataLocator {
     }
 
     private boolean mayBeWriting(Task task, String volume) {
-        boolean mayHaveStarted = switch (task.getDesired().getState()) {
+        return mayHaveStarted(state, task) && LocalVolumes.of(state, task).contains(volume)
+                && index(volume).closedNodes.get(task.getNodeId()) != PlacementFailure.VOLUME_OUTDATED;
+    }
+
+    /** True if the task may be running, even though it has not reported that, or has been asked to stop. */
+    static boolean mayHaveStarted(ClusterState state, Task task) {
+        boolean wasAllowed = switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> false; // Prepared, but not allowed to start yet.
             case TASK_STATE_REMOVE -> wasObservedStarting(task); // Otherwise it was cancelled while only prepared.
             default -> true;
         };
-        return mayHaveStarted && TaskStates.occupiesNode(task) && !EffectiveTaskState.isLost(state, task)
-                && LocalVolumes.of(state, task).contains(volume)
-                && index(volume).closedNodes.get(task.getNodeId()) != PlacementFailure.VOLUME_OUTDATED;
+        return wasAllowed && TaskStates.occupiesNode(task) && !EffectiveTaskState.isLost(state, task);
     }
 
     private static boolean wasObservedStarting(Task task) {
@@ -255,6 +313,11 @@ public final class DataLocator {
                     closedNodes.put(node, PlacementFailure.VOLUME_OUTDATED);
                 }
             }
+        }
+
+        SortedSet<String> nodesUsedBy(String serviceId) {
+            return servicesByNode.entrySet().stream().filter(node -> node.getValue().contains(serviceId))
+                    .map(Map.Entry::getKey).collect(Collectors.toCollection(TreeSet::new));
         }
 
         List<String> nodesUsedOnlyByOthers(String serviceId) {

@@ -32,7 +32,11 @@ public record DataNodes(Optional<SortedSet<String>> required, SortedMap<String, 
     }
 
     static DataNodes only(String nodeId) {
-        return new DataNodes(Optional.of(new TreeSet<>(Set.of(nodeId))), Collections.emptySortedMap());
+        return among(new TreeSet<>(Set.of(nodeId)));
+    }
+
+    static DataNodes among(SortedSet<String> nodeIds) {
+        return new DataNodes(Optional.of(nodeIds), Collections.emptySortedMap());
     }
 
     /** Allows no node. The target is required and closed, so that the move is reported as the reason for the wait. */

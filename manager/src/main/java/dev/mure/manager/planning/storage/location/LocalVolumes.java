@@ -62,8 +62,8 @@ public final class LocalVolumes {
     }
 
     /**
-     * Returns the local volumes that all slots write to under one name, so that each node has its own copy. A volume
-     * that is an alias of a device or directory is left out, because the nodes may share that.
+     * Returns the local volumes that all slots write to under one name. A volume that is an alias of a device or
+     * directory is left out, because the nodes may share that.
      */
     public static List<String> writtenByAllSlots(TaskSpec spec) {
         List<String> local = in(spec);

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ShellQuoting;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
@@ -98,6 +99,23 @@ public final class MoveUsers {
                         && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
                     return Optional.of(
                             slotName(state, task) + " also uses volume " + volume + ", which would stay on " + source);
+                }
+            }
+        }
+        return underWay || move.getSourceLost() ? Optional.empty() : findDirectoryLeftBehind(state, move);
+    }
+
+    private static Optional<String> findDirectoryLeftBehind(ClusterState state, VolumeMoveOrBuilder move) {
+        DataLocator data = new DataLocator(state);
+        String source = VolumeMoves.nodeName(state, move.getSourceNodeId());
+        for (Task task : followers(state, move)) {
+            for (Map.Entry<String, SortedSet<String>> path : data.bindingDirectories(task).entrySet()) {
+                if (path.getValue().contains(move.getSourceNodeId())
+                        && !path.getValue().contains(move.getTargetNodeId())) {
+                    return Optional.of(slotName(state, task) + " also uses " + path.getKey() + ", which would stay on "
+                            + source + ": copy that, and run 'mure service update -d --constraint-add "
+                            + ShellQuoting.quote("node.hostname!=" + source) + ' '
+                            + state.service(task.getServiceId()).map(Service::getName).orElse("SERVICE") + "' first");
                 }
             }
         }

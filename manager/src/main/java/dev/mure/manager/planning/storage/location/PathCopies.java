@@ -132,6 +132,12 @@ public final class PathCopies {
         return on(nodeId, path).filter(copy -> weight(copy) == 0).isPresent();
     }
 
+    /** Returns the state time of the newest survey that covers the path; 0 if there is none. */
+    long surveyedMillis(String path) {
+        return surveys.stream().filter(survey -> !PathSurveys.decode(survey, path).isEmpty())
+                .mapToLong(PathSurvey::getClockMillis).max().orElse(0);
+    }
+
     boolean changedAfter(String nodeId, String path, long wallMillis) {
         return on(nodeId, path).filter(copy -> Timestamps.toMillis(copy.getChangedAt()) > wallMillis).isPresent();
     }

@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Finds the volumes that services name alike but do not share, because they use copies on different nodes. */
+/** Finds the volumes that services or replicas name alike, but of which they use copies on different nodes. */
 public final class SplitVolumes {
 
     private SplitVolumes() {}
 
     /**
      * Returns the services that use each node's copy, by node id, if two of them have no copy in common; otherwise
-     * nothing. The copies of further replicas, global services and {@code --volume-elsewhere} are intended.
+     * nothing. Global services and those with {@code --volume-elsewhere} do not count.
      */
     public static Map<String, List<Service>> of(ClusterState state, NamedObject volume) {
         if (volume.getVolume().getHoldersCount() < 2 || volume.getVolume().getOptionsCount() > 0) {
@@ -47,5 +47,25 @@ public final class SplitVolumes {
             }
         }
         return Map.of();
+    }
+
+    /** Returns the services whose replicas use copies on several nodes, although they do not ask for that. */
+    public static List<Service> withSplitReplicas(ClusterState state, NamedObject volume) {
+        if (volume.getVolume().getHoldersCount() < 2) {
+            return List.of();
+        }
+        Map<String, Integer> copiesByService = new TreeMap<>();
+        for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
+            if (state.node(holder.getNodeId()).isPresent()) {
+                VolumeRecords.currentUsers(state, volume.getName(), holder).stream().map(SlotKey::getServiceId)
+                        .distinct().forEach(id -> copiesByService.merge(id, 1, Integer::sum));
+            }
+        }
+        copiesByService.values().removeIf(copies -> copies == 1);
+        return copiesByService.keySet().stream().flatMap(id -> state.service(id).stream())
+                .filter(service -> service.getReplicated().getReplicas() > 1 && state.currentRevision(service)
+                        .filter(revision -> ReplicaVolumes.shared(state, service, revision).contains(volume.getName()))
+                        .isPresent())
+                .toList();
     }
 }

@@ -76,14 +76,14 @@ class BindMountsTest {
                     .setReplicated(ReplicatedMode.newBuilder().setReplicas(1)))};
     }
 
-    private static Scenario startOnN3(Scenario web) {
+    static Scenario startOnN3(Scenario web) {
         return web.availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE).scale(1)
                 .settleFor(10_000).availability("n1", Node.Availability.ACTIVE)
                 .availability("n2", Node.Availability.ACTIVE);
     }
 
     /** Stores one response per node: a kind, {@code nfs}, {@code file}, or the second at which the content changed. */
-    private static Scenario surveyed(Scenario web, String responses) {
+    static Scenario surveyed(Scenario web, String responses) {
         List<PathCopy> copies = new ArrayList<>();
         for (String response : responses.split(" ", -1)) {
             PathCopy.Builder copy = PathCopy.newBuilder().setPath(PATH).setNodeId("n" + (copies.size() + 1))
@@ -100,6 +100,11 @@ class BindMountsTest {
         BindRecords.store(web.state(), "web", record.build())
                 .forEach(revision -> web.commit(Mutation.newBuilder().setPutRevision(revision)));
         return web;
+    }
+
+    /** Returns a service on n3 that may move, because n1 and n2 have older content. */
+    private static Scenario withCopies() {
+        return surveyed(startOnN3(idle(PATH)), "1 1 5");
     }
 
     private static Scenario reject(Scenario web, String path) {
@@ -121,11 +126,11 @@ class BindMountsTest {
                 .filter(text -> text.contains(PATH)).toList();
     }
 
-    private static List<Explanation> explain(Scenario web) {
+    static List<Explanation> explain(Scenario web) {
         return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).of(web.service());
     }
 
-    private static String settledPlacement(Scenario web) {
+    static String settledPlacement(Scenario web) {
         return web.settleFor(20_000).placement();
     }
 
@@ -204,7 +209,8 @@ class BindMountsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aJobFollowsTheServiceWhoseDirectoryItShares(boolean readOnly) {
-        Scenario job = Scenario.nodes(2).commit(otherService("db", mounting(PATH, false))).settle()
+        Scenario job = Scenario.nodes(2).commit(otherService("db", spec -> mounting(PATH, false).apply(spec)
+                .setPlacement(Placement.newBuilder().setVolumesElsewhere(true)))).settle()
                 .createJob("v1", 1, 1, RestartPolicy.Condition.NONE).update(mounting(PATH, readOnly));
         assertThat(settledPlacement(surveyed(job, "5 EMPTY"))).isEqualTo("1@n1");
 
@@ -303,7 +309,7 @@ class BindMountsTest {
     @ParameterizedTest
     @ValueSource(strings = {"drain", "death", "disk"})
     void movesWithANoteAndNeverReturnsToTheStaleCopyByItself(String event) {
-        Scenario web = startOnN3(idle(PATH));
+        Scenario web = withCopies();
         switch (event) {
             case "drain" -> web.availability("n3", Node.Availability.DRAIN);
             case "death" -> web.nodeDown("n3");
@@ -326,7 +332,7 @@ class BindMountsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aShortStartElsewhereIsReportedOnceButNeedsNoNote(boolean startIsReportedFirst) {
-        Scenario web = startOnN3(idle(PATH)).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+        Scenario web = withCopies().updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
                 .availability("n3", Node.Availability.DRAIN);
         ContainerStatus started = ContainerStatus.newBuilder().setStarted(true).build();
         if (startIsReportedFirst) {
@@ -341,7 +347,7 @@ class BindMountsTest {
 
     @Test
     void anUpdateThatAbandonsAStartElsewhereStaysWithTheOldTask() {
-        Scenario web = startOnN3(idle(PATH)).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+        Scenario web = withCopies().updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
                 .availability("n3", Node.Availability.DRAIN).update("v2").observe(1, TaskState.TASK_STATE_READY);
         observe(web, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_STARTING)
                 .setContainer(ContainerStatus.newBuilder().setStarted(true)));
@@ -369,7 +375,7 @@ class BindMountsTest {
 
     @Test
     void aForcedUpdateOrAWeekEndsTheNote() {
-        Scenario web = startOnN3(idle(PATH)).availability("n3", Node.Availability.DRAIN).settle();
+        Scenario web = withCopies().availability("n3", Node.Availability.DRAIN).settle();
         assertThat(explain(web).getFirst().getCommand()).startsWith("mure node update --availability active n3 && ");
         assertThat(explain(web.update(spec -> spec.setForceUpdate(1)).settleFor(20_000))).isEmpty();
 
@@ -380,7 +386,7 @@ class BindMountsTest {
     @Test
     void waitsForARebootButNotForever() {
         Scenario web =
-                startOnN3(idle(PATH)).reportShutdown("n3", true).observe(1, TaskState.TASK_STATE_FAILED).nodeDown("n3");
+                withCopies().reportShutdown("n3", true).observe(1, TaskState.TASK_STATE_FAILED).nodeDown("n3");
         assertThat(settledPlacement(web.advance(200_000).leaderChange())).isEqualTo("1@");
         assertThat(explain(web).getFirst().getSummary())
                 .startsWith("waiting for n3, which has the data of its bind mounts");
@@ -528,10 +534,11 @@ class BindMountsTest {
     }
 
     @Test
-    void aDrainEndsAnUpdateInPlace() {
+    void anUpdateInPlaceWaitsForItsDrainedNode() {
         Scenario web = surveyed(startOnN3(startFirstWithLimit(1)), "EMPTY EMPTY 5").update("v2");
 
-        assertThat(settledPlacement(web.availability("n3", Node.Availability.DRAIN))).isEqualTo("1@n1");
+        assertThat(web.availability("n3", Node.Availability.DRAIN).settleFor(20_000).countRunning("v2")).isZero();
+        assertThat(settledPlacement(web.availability("n3", Node.Availability.ACTIVE))).isEqualTo("1@n3");
         assertThat(web.countRunning("v2")).isOne();
     }
 

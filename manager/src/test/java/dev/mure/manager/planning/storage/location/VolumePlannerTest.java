@@ -13,6 +13,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.NeighbourVolume;
 import dev.mure.v1.Node.Availability;
+import dev.mure.v1.Placement;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
@@ -161,7 +162,7 @@ class VolumePlannerTest {
     void recordsTheNodeOnWhichASlotStarted() {
         Scenario web = database(3, 0).scale(2);
         assertThat(holders(web)).as("nothing started yet").isEmpty();
-        assertThat(holders(web.settle())).isEqualTo("n1:1 n2:2");
+        assertThat(holders(web.settle())).isEqualTo("n1:1,2");
     }
 
     @Test
@@ -400,8 +401,9 @@ class VolumePlannerTest {
     }
 
     @Test
-    void anAddedReplicaStartsEmptyAndARecreatedOneReturnsToItsData() {
-        Scenario web = database(3, 1).scale(3).settleFor(6_000);
+    void aRecreatedReplicaReturnsToItsSeparateCopy() {
+        Scenario web = database(3, 0).update(spec -> spec.setPlacement(Placement.newBuilder().setMaxReplicas(1)))
+                .scale(3).settleFor(6_000);
         assertThat(holders(web)).isEqualTo("n1:1 n2:2 n3:3");
         web.scale(1).settleFor(6_000);
         assertThat(holders(web)).isEqualTo("n1:1 n2:2 n3:3");

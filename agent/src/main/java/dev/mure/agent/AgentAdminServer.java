@@ -47,7 +47,7 @@ final class AgentAdminServer implements AutoCloseable {
          *
          * @throws IOException with a one-line reason if the agent stays in the swarm
          */
-        LeaveSwarmResponse leave(boolean force) throws IOException, InterruptedException;
+        LeaveSwarmResponse leave(LeaveSwarmRequest request) throws IOException, InterruptedException;
     }
 
     private static final Logger log = LoggerFactory.getLogger(AgentAdminServer.class);
@@ -154,8 +154,8 @@ final class AgentAdminServer implements AutoCloseable {
                 return true;
             }
             try {
-                boolean force = LeaveSwarmRequest.parseFrom(Content.Source.asByteBuffer(request)).getForce();
-                send(response, callback, 200, "application/proto", leaveHandler.leave(force).toByteArray());
+                LeaveSwarmRequest leave = LeaveSwarmRequest.parseFrom(Content.Source.asByteBuffer(request));
+                send(response, callback, 200, "application/proto", leaveHandler.leave(leave).toByteArray());
             } catch (InvalidProtocolBufferException e) {
                 sendError(response, callback, 400, "invalid_argument", "the request can't be read");
             } catch (IOException e) {

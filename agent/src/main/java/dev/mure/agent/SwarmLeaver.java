@@ -8,6 +8,7 @@ import dev.mure.node.RestartingLoop;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.LeaveClusterRequest;
 import dev.mure.v1.LeaveClusterResponse;
+import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.LeaveSwarmResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -89,10 +90,12 @@ final class SwarmLeaver implements LeaveHandler {
     }
 
     @Override
-    public LeaveSwarmResponse leave(boolean force) throws IOException, InterruptedException {
+    public LeaveSwarmResponse leave(LeaveSwarmRequest request) throws IOException, InterruptedException {
+        boolean force = request.getForce();
         Deadline responseDeadline = Deadline.after(RESPONSE_TIMEOUT);
+        String refusal = "";
         try {
-            notifyManagers();
+            refusal = notifyManagers(!force && !request.getDiscardData());
         } catch (IOException e) {
             if (!force) {
                 throw new IOException("could not notify any manager that this node is leaving: " + e.getMessage()
@@ -101,6 +104,9 @@ final class SwarmLeaver implements LeaveHandler {
             withoutManagers = true;
             warnings = List.of("no manager could be notified, so this node's tasks stop without a handover; its"
                     + " volumes stay on the machine's disk");
+        }
+        if (!refusal.isEmpty()) {
+            throw new IOException(refusal);
         }
         if (force) {
             forceRequested = true;
@@ -116,12 +122,14 @@ final class SwarmLeaver implements LeaveHandler {
                 .setOverdue(isDrained() ? "" : overdue).build();
     }
 
-    private void notifyManagers() throws IOException, InterruptedException {
+    /** Returns the reason why the managers keep this node; empty if it may leave. */
+    private String notifyManagers(boolean keepData) throws IOException, InterruptedException {
         Deadline deadline = Deadline.after(NOTIFY_TIMEOUT);
         while (!started.get()) {
             try {
-                warnings = managers.leave(HAND_OVER).getWarningsList();
-                return;
+                LeaveClusterResponse response = managers.leave(HAND_OVER.toBuilder().setKeepData(keepData).build());
+                warnings = response.getWarningsList();
+                return response.getRefusal();
             } catch (IOException e) {
                 if (deadline.isExpired() && !started.get()) {
                     throw e;
@@ -129,6 +137,7 @@ final class SwarmLeaver implements LeaveHandler {
                 Thread.sleep(POLL_INTERVAL);
             }
         }
+        return "";
     }
 
     /** Starts draining the node, once the cluster has recorded that it is leaving. Idempotent. */

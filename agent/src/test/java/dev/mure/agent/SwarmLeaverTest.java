@@ -1,6 +1,7 @@
 package dev.mure.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.FakeRuntime;
@@ -10,14 +11,18 @@ import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.Handover;
 import dev.mure.v1.LeaveClusterResponse;
+import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.LeaveSwarmResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SwarmLeaverTest {
+    private static final LeaveSwarmRequest FORCED = LeaveSwarmRequest.newBuilder().setForce(true).build();
     private static final LeaveClusterResponse PENDING = LeaveClusterResponse.newBuilder()
             .setHandover(Handover.newBuilder().setStarted(true).setPossible(true).setRemainingTasks(1)).build();
 
@@ -54,17 +59,33 @@ class SwarmLeaverTest {
         assertThat(requests).containsExactly(true, false);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void staysWithTheOnlyCopyOfDataUnlessThatIsDiscarded(boolean force) throws Exception {
+        SwarmLeaver leaver = new SwarmLeaver(tasks, request -> {
+            requests.add(request.getHandOver());
+            return LeaveClusterResponse.newBuilder().setRefusal(request.getKeepData() ? "only copy" : "").build();
+        }, () -> "", () -> {}, Duration.ZERO);
+        leaver.markLeft();
+
+        assertThatThrownBy(() -> leaver.leave(LeaveSwarmRequest.getDefaultInstance())).hasMessage("only copy");
+        assertThat(requests).hasSize(1);
+
+        var _ = leaver.leave(LeaveSwarmRequest.newBuilder().setForce(force).setDiscardData(!force).build());
+        await().until(leaver::isDrained);
+    }
+
     @Test
     void tasksThatDoNotStopAreReportedAndLeftOnlyByForce() throws Exception {
         SwarmLeaver leaver = new SwarmLeaver(tasks, _ -> LeaveClusterResponse.newBuilder().setTasks(1).build(),
                 () -> "the engine is down", () -> {}, Duration.ZERO);
 
-        assertThat(leaver.leave(false).getOverdue())
+        assertThat(leaver.leave(LeaveSwarmRequest.getDefaultInstance()).getOverdue())
                 .isEqualTo("this node's tasks have not stopped: the engine is down");
         assertThat(leaver.isDrained()).isFalse();
 
         leaver.markLeft();
-        await().until(() -> leaver.leave(true).getWarningsList().toString().contains("containers may remain"));
+        await().until(() -> leaver.leave(FORCED).getWarningsList().toString().contains("containers may remain"));
         await().until(leaver::isDrained);
     }
 
@@ -76,7 +97,7 @@ class SwarmLeaverTest {
         }, () -> "the engine is down", () -> {}, Duration.ZERO);
         leaver.markLeft();
 
-        LeaveSwarmResponse _ = leaver.leave(true);
+        LeaveSwarmResponse _ = leaver.leave(FORCED);
         await().until(() -> requests.size() > 5);
 
         assertThat(leaver.isDrained()).isFalse();

@@ -49,7 +49,12 @@ class LeaveAndRejoinIT {
         Path file = Files.writeString(FIRST.get().volumePath("data").resolve("file"), "kept");
         ObservedService web = new ObservedService(cluster, "web");
 
-        CliResult leave = cluster.cli(cluster.agentHost("a1")).run("swarm", "leave");
+        MureCli local = cluster.cli(cluster.agentHost("a1"));
+        CliResult refused = local.run("swarm", "leave");
+        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.err()).contains("this node has the only copy of volume data", "--discard-data");
+
+        CliResult leave = local.run("swarm", "leave", "--discard-data");
 
         assertThat(leave.succeeded()).isEqualTo("Node left the swarm.\n");
         assertThat(FIRST.get().api().containers(EngineContainer.TASK_LABEL)).isEmpty();

@@ -47,7 +47,8 @@ final class NodeUpdate implements Command {
                         + " with 1 if a task could not be rescheduled.")
                 .flag("--move-volumes",
                         "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved."
-                                + " Then move the backups that it holds, and warn of other data that exists only there.")
+                                + " Then move the backups that it holds, and warn of other data that exists only there."
+                                + " With --wait, exit with 1 if 'mure swarm leave' would be refused because of that data.")
                 .flag("--wait",
                         "With --availability drain: wait until the node's tasks have left and their replacements run."
                                 + " With --availability active: wait until its agent, its manager and the tasks"

@@ -3,6 +3,8 @@ package dev.mure.cli.command.node;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.Wait;
 import dev.mure.cli.progress.WaitProgress;
 import dev.mure.client.transport.Code;
@@ -17,7 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Handles what {@code --move-volumes} leaves after the volumes: moves backups, awaits images, and warns of the rest. */
+/** Handles what {@code --move-volumes} leaves after the volumes: moves backups, awaits images, and reports the rest. */
 final class RemainingData {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     /** The managers end a move of backups that hangs, but they keep trying to copy an image. */
@@ -58,8 +60,14 @@ final class RemainingData {
         }
     }
 
+    /** With {@code --wait}, fails if data stays for which {@code swarm leave} would be refused. */
     void awaitMoved() {
-        warn("is still", DetachNotice.follow(invocation.environment(), "mure explain " + node, this::watch));
+        List<SoleCopy> staying = DetachNotice.follow(invocation.environment(), "mure explain " + node, this::watch);
+        warn("is still", staying);
+        if (invocation.flags().isSet("--wait") && staying.stream().anyMatch(SoleCopy::getIrreplaceable)) {
+            throw new CommandException(ExitCode.FAILURE, node + " is drained, but still has the only copy of data or"
+                    + " backups: save them, or give them up with 'mure swarm leave --discard-data' on " + node);
+        }
     }
 
     /** Returns the data that stays. */

@@ -50,13 +50,16 @@ final class SwarmLeave implements Command {
                 "A manager transfers leadership, gives up its vote and exits. Refused if it is the last manager, or"
                         + " if too few others are reachable. An agent hands its tasks over for up to a minute, stops the"
                         + " rest and exits. The command gives up with exit code 13 a minute after the slowest task should have"
-                        + " stopped. The node is listed as down until 'mure node rm'. Data that only this node"
-                        + " has is named in a warning. The data directory no longer belongs to a cluster. The services"
+                        + " stopped. The node is listed as down until 'mure node rm'. The data directory no longer belongs to a cluster. The services"
                         + " that 'mure swarm init' or 'join' started are stopped.",
+                "", "Refused while the node has the only copy of data or backups: drain it with --move-volumes first.",
                 "", "With --host, MURE_HOST or a context, the manager at that address leaves, not this host. On a"
                         + " terminal, you are asked first, even with --force. The command then does not wait for the"
                         + " node's tasks.")
-                .flag("-f", "--force", "Leave even if it would be refused, or if the tasks do not stop in time.")
+                .flag("--discard-data",
+                        "Leave even if the node has the only copy of data or backups. Nothing is deleted from its disk.")
+                .flag("-f", "--force",
+                        "Leave even if it would be refused, or if the tasks do not stop in time. Implies --discard-data.")
                 .build();
     }
 
@@ -69,7 +72,7 @@ final class SwarmLeave implements Command {
         boolean usesServices = invocation.targetsLocalManager() && services.areConfigured()
                 && (directory == null || services.useDirectory(Path.of(directory)));
         if (!usesServices || !services.abandonUnfinishedJoin(invocation)) {
-            leave(invocation, flags.isSet("--force"));
+            leave(invocation);
         }
         if (usesServices) {
             services.stop();
@@ -78,7 +81,7 @@ final class SwarmLeave implements Command {
         return ExitCode.OK;
     }
 
-    private static void leave(Invocation invocation, boolean force) {
+    private static void leave(Invocation invocation) {
         invocation.client().requireSingleManager("swarm leave");
         Optional<ManagerStatus> manager = identify(invocation);
         String target = manager.map(status -> "manager " + status.getNodeName()).orElse("the node") + " at "
@@ -88,7 +91,8 @@ final class SwarmLeave implements Command {
             invocation.confirm("This acts on that address, not on the host where you type. Continue?");
         }
         invocation.err().flush();
-        LeaveSwarmRequest request = LeaveSwarmRequest.newBuilder().setForce(force)
+        LeaveSwarmRequest request = LeaveSwarmRequest.newBuilder().setForce(invocation.flags().isSet("--force"))
+                .setDiscardData(invocation.flags().isSet("--discard-data"))
                 .setNodeId(manager.map(ManagerStatus::getNodeId).orElse("")).build();
         LeaveSwarmResponse response = send(invocation, request);
         invocation.warn(response.getWarningsList());

@@ -22,6 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a drain waits for besides the node's own tasks. */
@@ -100,6 +101,18 @@ class DrainCompletionTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out()).isEqualTo("h1\nmoving the backups of volume a\n");
         assertThat(run.err()).hasLineCount(1).endsWith("h1 is still needed for directory /srv: copy it\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--move-volumes --wait, true, true", "--move-volumes --wait, false, false",
+        "--move-volumes, true, false"})
+    void failsIfIrreplaceableDataStays(String flags, boolean irreplaceable, boolean fails) {
+        stubTasks();
+        manager.respond("MoveBackups", MoveBackupsResponse.getDefaultInstance());
+        stubCopies(DIRECTORY.toBuilder().setIrreplaceable(irreplaceable).build());
+        CliRun run = drain(flags);
+        assertThat(run.exitCode()).as(run.err()).isEqualTo(fails ? ExitCode.FAILURE : ExitCode.OK);
+        assertThat(run.err()).contains("h1 is still needed for directory /srv");
     }
 
     @Test

@@ -36,6 +36,10 @@ public record LeaveCluster(String nodeId, LeaveClusterRequest request) implement
         if (existing.isEmpty()) {
             return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
         }
+        Optional<String> refusal = request.getKeepData() ? StrandedData.refusal(pending, nodeId) : Optional.empty();
+        if (refusal.isPresent()) {
+            return DecisionResult.unchanged(LeaveClusterResponse.newBuilder().setRefusal(refusal.get()).build());
+        }
         Node node = existing.get();
         List<Task> activeTasks =
                 pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).toList();

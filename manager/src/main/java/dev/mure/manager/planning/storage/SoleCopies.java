@@ -4,19 +4,25 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.storage.backups.BackupMoves;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.planning.storage.location.DataUse;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.events.BindRecords;
+import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BindRecord;
+import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.PathCopy;
 import dev.mure.v1.PathDeparture;
 import dev.mure.v1.PathUse;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SoleCopy;
 import dev.mure.v1.VolumeHolder;
@@ -35,11 +41,13 @@ public final class SoleCopies {
     private final Node node;
     private final String quotedNode;
     private final List<SoleCopy> copies = new ArrayList<>();
+    private final Map<String, List<DataUse>> usesBySource;
 
     private SoleCopies(ClusterState state, Node node) {
         this.state = state;
         this.node = node;
         this.quotedNode = ShellQuoting.quote(NodeReference.of(state, node));
+        this.usesBySource = DataUse.bySource(state);
     }
 
     /** Returns the data for which the node is needed. A copy on a node that is drained or down does not count. */
@@ -75,18 +83,24 @@ public final class SoleCopies {
         if (holder.getDeleting() || (holder.getOutdated() && !isLastCopy(name))) {
             return;
         }
-        SoleCopy.Builder copy = copy(SoleCopy.Kind.VOLUME, name, "volume " + name);
+        SoleCopy.Builder copy = copy(SoleCopy.Kind.VOLUME, name, "volume " + name).setIrreplaceable(!isScratch(name));
         if (holder.getOutdated()) {
             copy.setDescription("the outdated copy of volume " + name).setHint("the current data was lost");
         } else if (VolumeRecords.bindsTasks(state, holder)) {
             copy.setMovable(true);
         } else if (VolumeRecords.users(holder).findAny().isPresent()) {
-            copy.setHint("a global service has its own on each node");
+            copy.setHint("a global service has its own on each node").setIrreplaceable(false);
         } else {
             copy.setDescription("unused volume " + name)
                     .setHint("'mure volume move --from " + quotedNode + ' ' + name + " NODE' moves it");
         }
         copies.add(copy.build());
+    }
+
+    private boolean isScratch(String volume) {
+        List<DataUse> writers = usesBySource.getOrDefault(volume, List.of()).stream()
+                .filter(use -> !use.mount().getReadOnly()).toList();
+        return !writers.isEmpty() && writers.stream().allMatch(use -> use.client().isDisposable(state, use.mount()));
     }
 
     /** An outdated copy counts only after the current data was lost. */
@@ -101,7 +115,8 @@ public final class SoleCopies {
         if (volume.getVolume().getExcludedCopy().getNodeId().equals(node.getId())
                 && VolumeRecords.holder(volume, node.getId()).isEmpty()) {
             copies.add(copy(SoleCopy.Kind.DIRECTORY, volume.getName(), "the earlier data of volume " + volume.getName())
-                    .setHint("its service started without it; copy it by hand if you need it").build());
+                    .setHint("its service started without it; copy it by hand if you need it")
+                    .setIrreplaceable(!isScratch(volume.getName())).build());
         }
     }
 
@@ -118,6 +133,7 @@ public final class SoleCopies {
                 .map(location -> location.hasMove() ? location.getMove().getError() : location.getMoveError())
                 .filter(text -> !text.isEmpty()).findFirst();
         copies.add(copy(SoleCopy.Kind.BACKUPS, record.getName(), "the backups of volume " + record.getName())
+                .setIrreplaceable(true)
                 .setMovable(problem.isEmpty())
                 .setMoving(locations.stream().anyMatch(BackupLocation::hasMove))
                 .setHint(problem.or(() -> error).orElse(""))
@@ -174,8 +190,21 @@ public final class SoleCopies {
             if (!paths.isShared(node.getId(), path)) {
                 String noun = paths.kindOn(node.getId(), path).isFile() ? "file " : "directory ";
                 copies.add(copy(SoleCopy.Kind.DIRECTORY, path, noun + path + " of service " + service.getName())
-                        .setHint(hint).build());
+                        .setHint(hint).setIrreplaceable(isIrreplaceable(service, paths, path)).build());
             }
         });
+    }
+
+    /** A path that is not exclusive, and has content on other nodes too, is usually a configuration without ':ro'. */
+    private boolean isIrreplaceable(Service service, PathCopies paths, String path) {
+        Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
+        List<Mount> mounts = revision.getTask().getContainer().getMountsList().stream()
+                .filter(mount -> BindSources.normalize(mount.getSource()).equals(path)).toList();
+        if (mounts.stream().anyMatch(mount -> ExclusiveMounts.isExclusive(state, service, revision, mount))) {
+            return true;
+        }
+        return (mounts.isEmpty() || !mounts.stream().allMatch(ExclusiveMounts::isScratch)) && state.nodes().stream()
+                .noneMatch(other -> !other.getId().equals(node.getId()) && !other.getLeaving()
+                        && paths.is(other.getId(), path, PathCopy.Kind.CONTENT));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.LeaveSwarmRequest;
@@ -161,6 +162,19 @@ class RemoveAndLeaveTest {
         assertThat(leader.leaveActions.calls).isEmpty();
         var _ = control.leaveSwarm(request.setNodeId("m1").build());
         assertThat(leader.leaveActions.calls).containsExactly("end");
+    }
+
+    @Test
+    void aManagerWithTheOnlyCopyOfAVolumeLeavesOnlyIfThatIsDiscarded() throws IOException {
+        try (InMemoryManager follower = startFollower("m2")) {
+            state.apply(Mutation.newBuilder().setPutObject(VolumeRecords.unused("data", "m2")).build());
+            assertRejected(() -> leave(stub(follower), false), Status.Code.FAILED_PRECONDITION,
+                    "this node has the only copy of volume data");
+            assertThat(follower.leaveActions.calls).isEmpty();
+
+            var _ = stub(follower).leaveSwarm(LeaveSwarmRequest.newBuilder().setDiscardData(true).build());
+            assertThat(follower.leaveActions.calls).containsExactly("hand over", "end");
+        }
     }
 
     @Test

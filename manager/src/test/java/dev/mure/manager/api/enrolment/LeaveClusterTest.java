@@ -105,6 +105,39 @@ class LeaveClusterTest {
         assertThat(send(web.settleFor(10_000), STOP).getTasks()).isZero();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "VOLUME, data, /data, '', volume data: run 'mure node update --availability drain --move-volumes --wait n1'",
+        "VOLUME, data, /data, removed, volume data",
+        "VOLUME, data, /data, global, ''",
+        "VOLUME, data, /data, global drained, ''",
+        "VOLUME, data, /data, leaving, ''",
+        "VOLUME, data, /var/cache, '', ''",
+        "BIND, /srv, /data, '', directory /srv of service web: save that data first",
+        "BIND, /srv, /uploads, '', directory /srv of service web",
+        "BIND, /srv, /logs, '', ''"})
+    void aNodeStaysWithTheOnlyCopyOfData(Mount.Type type, String source, String target, String traits, String lost) {
+        Scenario web =
+                traits.contains("global") ? Scenario.nodes(1).createGlobal("v1") : Scenario.nodes(1).create("v1", 1);
+        withNode(web.update(task -> task.setContainer(task.getContainer().toBuilder()
+                .addMounts(Mount.newBuilder().setType(type).setSource(source).setTarget(target)))), "n2");
+        switch (traits) {
+            case "removed" -> web.remove();
+            case "global drained" -> web.availability("n1", Node.Availability.DRAIN);
+            case "leaving" -> send(web, HAND_OVER);
+            default -> {}
+        }
+
+        String refusal = send(web.settleFor(60_000), HAND_OVER.toBuilder().setKeepData(true).build()).getRefusal();
+
+        assertThat(web.state().node("n1").orElseThrow().getLeaving()).as(refusal).isEqualTo(lost.isEmpty());
+        if (lost.isEmpty()) {
+            assertThat(refusal).isEmpty();
+        } else {
+            assertThat(refusal).contains("the only copy of " + lost, "--discard-data");
+        }
+    }
+
     @Test
     void aHandoverThatWasCutShortDoesNotResume() {
         Scenario web = withNode(Scenario.nodes(1).create("v1", 3), "n2");

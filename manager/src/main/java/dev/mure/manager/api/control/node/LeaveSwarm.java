@@ -12,6 +12,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.node.Deadline;
 import dev.mure.v1.LeaveClusterRequest;
+import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.LeaveSwarmResponse;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.ReleaseManagerRequest;
@@ -76,10 +77,18 @@ public final class LeaveSwarm {
     /**
      * Leaves the cluster; the process exits soon afterwards.
      *
-     * @throws RejectedException if the cluster would be lost and the leave is not forced, or if the node has just been
-     *     demoted; the node then stays
+     * @throws RejectedException if the cluster or data would be lost and the request does not allow that, or if the
+     *     node has just been demoted; the node then stays
      */
-    public LeaveSwarmResponse leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
+    public LeaveSwarmResponse leave(LeaveSwarmRequest request, Duration timeout)
+            throws RejectedException, InterruptedException {
+        boolean force = request.getForce();
+        if (!force && !request.getDiscardData() && !actions.isLastVoter()) {
+            Optional<String> refusal = StrandedData.refusal(state.current(), releaseRequest.getNodeId());
+            if (refusal.isPresent()) {
+                throw rejection(refusal.get());
+            }
+        }
         actions.markLeaving();
         LeaveSwarmResponse.Builder response = LeaveSwarmResponse.newBuilder().setInProgress(hasAgent());
         if (!actions.isLastVoter()) {

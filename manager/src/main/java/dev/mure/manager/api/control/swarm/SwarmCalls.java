@@ -61,7 +61,7 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
                 : status.describe(request));
         methods.unary(ControlGrpc.getLeaveSwarmMethod(), request -> {
             leaveSwarm.requireSelf(request.getNodeId());
-            return leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());
+            return leaveSwarm.leave(request, LeaderForwarding.timeLeft());
         });
         methods.add(ControlGrpc.getBackUpClusterMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> backups.open((ServerCallStreamObserver<BackUpClusterResponse>) out)));

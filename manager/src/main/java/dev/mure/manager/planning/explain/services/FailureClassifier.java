@@ -60,7 +60,8 @@ public final class FailureClassifier {
             case REGISTRY_BUSY -> engineProblem(status).orElse(ProblemKind.REGISTRY_BUSY);
             case REGISTRY_UNREACHABLE -> engineProblem(status).orElse(ProblemKind.REGISTRY_UNREACHABLE);
             case NON_ZERO_EXIT -> engineProblem(status).orElse(byOutcome(status, ProblemKind.PROGRAM_ENDED));
-            case CODE_UNSPECIFIED, UNRECOGNIZED, NO_SUITABLE_NODE, WAITING_FOR_DATA, OLD_TASK_USES_CAPACITY ->
+            case CODE_UNSPECIFIED, UNRECOGNIZED, NO_SUITABLE_NODE, WAITING_FOR_DATA, OLD_TASK_USES_CAPACITY,
+                    EXCLUSIVE_MOUNT_IN_USE ->
                     engineProblem(status).orElse(byOutcome(status, ProblemKind.TASK_FAILED));
         };
     }

@@ -37,6 +37,7 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupGroup;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.Cluster;
@@ -86,6 +87,7 @@ import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeData;
 import dev.mure.v1.VolumeMove;
+import dev.mure.v1.VolumeSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -634,6 +636,19 @@ class ManagerStoredFormatsTest {
             assertThat(NodeDescription.parseFrom(in).getConditions(0).getFillingDisk())
                     .isEqualTo(HostCondition.FillingDisk.newBuilder().addDirectories("/var/lib/docker").setEngine(true)
                             .setNearlyFull(true).build());
+        }
+    }
+
+    @Test
+    void readsTheGroupOfABackup() throws Exception {
+        try (InputStream in = resource("group.backups")) {
+            VolumeBackups backups = VolumeBackups.parseFrom(in);
+            assertThat(backups.getCompleteMoment()).isEqualTo("f-1");
+            assertThat(backups.getRun().getJoined()).isTrue();
+            assertThat(backups.getRun().getGroup()).isEqualTo(BackupGroup.newBuilder().setId("g").addVolumes("data")
+                    .addVolumes("wal").addJoinedVolumes("wal").build());
+            assertThat(backups.getLocations(0).getNewest()).isEqualTo(VolumeSnapshot.newBuilder().setMoment("f-1")
+                    .addGroupVolumes("data").addGroupVolumes("wal").addJoinedVolumes("wal").build());
         }
     }
 

@@ -3,13 +3,18 @@ package dev.mure.agent.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonParser;
 import dev.mure.agent.AgentStoredFormatsTest;
 import dev.mure.agent.runtime.VolumeMarker;
 import dev.mure.agent.runtime.VolumeMarker.State;
 import dev.mure.v1.BackupRepository;
 import dev.mure.v1.ExtractOrder;
+import dev.mure.v1.VolumeSnapshot;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +59,19 @@ class VolumeStoredFormatsTest extends VolumeTestBase {
                 .getSnapshotsListed().getSnapshotsList()).singleElement()
                 .matches(snapshot -> snapshot.getManual() && snapshot.getUnpaused() && snapshot.getBeforeFailed()
                         && snapshot.getStartedEmpty());
+    }
+
+    @Test
+    void readsTheTagsOfAGroup() throws Exception {
+        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("/stored/group-snapshot.json"))) {
+            VolumeSnapshot.Builder snapshot = SnapshotTags
+                    .parse(JsonParser.parseString(new String(in.readAllBytes(), StandardCharsets.UTF_8))
+                            .getAsJsonObject());
+
+            assertThat(snapshot.getMoment()).isEqualTo("g-1");
+            assertThat(snapshot.getGroupVolumesList()).containsExactly("data", "wal");
+            assertThat(snapshot.getJoinedVolumesList()).containsExactly("wal");
+        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.node.NodeUnavailability;
+import dev.mure.manager.planning.storage.backups.BackupGroups;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
@@ -151,7 +152,8 @@ public final class DataWaitReason {
                     .allMatch(node -> BackupRecords.newestOutside(state, volume.getKey(), node).isPresent());
             if (backedUp && existing.stream().allMatch(node -> node.getState() == NodeState.NODE_STATE_DOWN)) {
                 return Optional.of((existing.isEmpty() ? "; " : "; once that node is removed, ")
-                        + "'mure volume restore " + volume.getKey() + "' restores its newest backup");
+                        + "'mure volume restore " + BackupGroups.restoreArguments(state, volume.getKey())
+                        + "' restores its newest backup");
             }
         }
         return Optional.empty();

@@ -198,6 +198,7 @@ class BackupGroupTest extends BackupFixture {
         cluster.nodeDown("n1").removeNode("n1").settleFor(6_000);
 
         assertThat(explanation("data-elsewhere").getCommand()).isEqualTo("mure volume restore data wal");
+        assertThat(explanation("data-elsewhere").getSummary()).contains("'mure volume restore data wal'");
     }
 
     @Test

@@ -43,6 +43,12 @@ final class ExclusivityChanges {
     private void compareService(String id) {
         Service old = before.service(id).orElseGet(Service::getDefaultInstance);
         Service next = after.service(id).orElseGet(Service::getDefaultInstance);
+        if (old.getRemoved() || next.getRemoved()) {
+            // Its tasks fence their shared storage until they have terminated.
+            before.revisionsOf(id).stream().flatMap(revision -> StackWriters.writtenMounts(revision.getTask()))
+                    .map(Mount::getSource).distinct().flatMap(source -> StackWriters.mounting(after, source))
+                    .forEach(other -> serviceIds.add(other.getId()));
+        }
         List<String> oldSources = sources(before, old);
         List<String> sources = sources(after, next);
         if (oldSources.isEmpty() && sources.isEmpty()) {

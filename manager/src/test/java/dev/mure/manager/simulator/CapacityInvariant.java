@@ -79,6 +79,7 @@ final class CapacityInvariant {
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
                 && meetsConstraints(spec, node)
                 && ObservedVolumes.allows(state, task, node.getId())
+                && ObservedWriters.allows(state, task, node.getId())
                 && SimulatedNetworks.hasFreeAddresses(state, node, spec)
                 && ports(spec).noneMatch(usedPorts::contains)
                 && specs.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()

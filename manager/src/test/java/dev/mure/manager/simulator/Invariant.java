@@ -9,6 +9,7 @@ import static dev.mure.manager.simulator.SimulationKind.RESUMES;
 import static dev.mure.manager.simulator.SimulationKind.SKIPPED;
 import static dev.mure.manager.simulator.SimulationKind.TEAMS;
 import static dev.mure.manager.simulator.SimulationKind.WORKERS;
+import static dev.mure.manager.simulator.SimulationKind.WRITERS;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,8 @@ enum Invariant {
     RESUME_COSTS_NO_REPLICA(RESUMES),
 
     FAILING_CHECK_HOLDS(PROVISIONAL),
+
+    EXCLUSIVE_MOUNT(WRITERS),
 
     PLANNER_RECOVERS(SKIPPED);
 

@@ -35,7 +35,7 @@ final class ObservedMounts {
         return task.getOnlyNodeId().isEmpty() && !spec.getPlacement().getVolumesElsewhere();
     }
 
-    private static boolean isExclusive(ClusterState state, Task task) {
+    static boolean isExclusive(ClusterState state, Task task) {
         Service service = state.service(task.getServiceId()).orElseThrow();
         if (service.hasJob() || service.hasShareVolumes()) {
             return !service.hasJob() && !service.getShareVolumes();

@@ -2,7 +2,9 @@ package dev.mure.manager.operations.service;
 
 import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.location.DataUse;
+import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.RunData;
@@ -18,6 +20,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ShareVolumes;
 import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
@@ -35,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -66,7 +70,7 @@ public final class ForeignWriters {
         unknownVolumes = VolumeAdoption.unknownVolumes(state, specs);
         for (ServiceSpec spec : specs) {
             VolumeClient client = VolumeClient.of(state, spec);
-            addNewUses(state, client, spec.hasReplicatedJob() || spec.hasGlobalJob());
+            addNewUses(state, client);
             // A new service without replicas counts, because 'mure run' uses its data.
             if (client.replicas() == 0 && !client.service().hasGlobal()
                     && state.serviceByName(spec.getName()).isPresent()) {
@@ -82,14 +86,14 @@ public final class ForeignWriters {
         }
     }
 
-    private void addNewUses(ClusterState state, VolumeClient client, boolean job) {
+    private void addNewUses(ClusterState state, VolumeClient client) {
         Set<String> known = new HashSet<>();
         for (Revision revision : state.revisionsOf(client.service().getId())) {
             new VolumeClient(client.service(), revision).dataMounts(state)
                     .forEach(mount -> known.add(mount.getSource()));
         }
         for (Mount mount : client.dataMounts(state)) {
-            DataUse use = new DataUse(client, mount, job);
+            DataUse use = new DataUse(client, mount);
             if (use.isClaimed() && !known.contains(mount.getSource())) {
                 newUses.add(use);
             }
@@ -120,9 +124,10 @@ public final class ForeignWriters {
         return (pending, nowMillis) -> {
             DecisionResult<R> result = decision.decide(pending, nowMillis);
             Set<String> warnings = new LinkedHashSet<>();
+            Supplier<ClusterState> after = () -> NextState.of(pending, result.mutations(), nowMillis);
             for (FirstStart start : starts) {
                 for (Copy copy : survey.copiesOf(start.mount.getSource())) {
-                    check(pending, start, copy, paths.on(copy.node().getId(), start.mount.getSource())
+                    check(pending, after, start, copy, paths.on(copy.node().getId(), start.mount.getSource())
                             .orElseGet(PathCopy::getDefaultInstance), warnings);
                 }
             }
@@ -177,7 +182,8 @@ public final class ForeignWriters {
                 : Optional.empty();
     }
 
-    private static void check(ClusterState state, FirstStart start, Copy copy, PathCopy path, Set<String> warnings)
+    private static void check(ClusterState state, Supplier<ClusterState> after, FirstStart start, Copy copy,
+            PathCopy path, Set<String> warnings)
             throws RejectedException {
         String node = copy.node().getName();
         boolean sameData = start.client.mayRunOn(copy.node()) || path.getShared()
@@ -190,7 +196,7 @@ public final class ForeignWriters {
             }
             String fact = start.describe() + " is in use by container " + writer.getName() + " on " + node;
             // A single file is usually a configuration that lacks ':ro'.
-            if (!copy.content().getOutdated() && !path.getFile() && isSecondInstance(start, writer)) {
+            if (!copy.content().getOutdated() && !path.getFile() && isSecondInstance(start, writer, after)) {
                 String command = writer.getComposeProject().isEmpty()
                         ? "docker stop " + writer.getName()
                         : "docker compose -p " + ShellQuoting.quote(writer.getComposeProject()) + " down";
@@ -203,8 +209,11 @@ public final class ForeignWriters {
     }
 
     /** Directories and network volumes are often shared on purpose, so they need more evidence than a local volume. */
-    private static boolean isSecondInstance(FirstStart start, ForeignWriter writer) {
+    private static boolean isSecondInstance(FirstStart start, ForeignWriter writer, Supplier<ClusterState> after) {
         VolumeClient client = start.client;
+        if (ShareVolumes.of(client.service()).orElse(false)) {
+            return false;
+        }
         String prefix = StackLabel.stackOf(client.service().getLabelsList()).map(stack -> stack + '_').orElse("");
         boolean sameService = client.name().equals(prefix + writer.getComposeService())
                 || client.name().equals(writer.getComposeProject() + '_' + writer.getComposeService());
@@ -213,7 +222,12 @@ public final class ForeignWriters {
         if (!start.isPath() && LocalVolumes.isLocal(start.mount)) {
             return sameService || sameRepository;
         }
-        return !start.startFirst && sameRepository && (sameService || writer.getComposeService().isEmpty());
+        // Only the decision has the details of the image.
+        return sameRepository && (sameService || writer.getComposeService().isEmpty())
+                && (!start.startFirst || ExclusiveMountCheck
+                        .planned(after.get(), StackLabel.stackOf(client.service().getLabelsList()), client.name())
+                        .filter(next -> ExclusiveMounts.looksLikeDatabase(next.service(), next.revision(), start.mount))
+                        .isPresent());
     }
 
     private void warnOfSilentNodes(ClusterState state, VolumeSurvey survey, Set<String> warnings) {

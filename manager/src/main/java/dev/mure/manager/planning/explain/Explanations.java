@@ -13,6 +13,7 @@ import dev.mure.manager.planning.explain.data.ImageCauses;
 import dev.mure.manager.planning.explain.data.ImageVolumeCauses;
 import dev.mure.manager.planning.explain.data.MoveCauses;
 import dev.mure.manager.planning.explain.data.SoleCopyCauses;
+import dev.mure.manager.planning.explain.data.WriterCauses;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.Finding;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
@@ -263,7 +264,8 @@ public final class Explanations {
                 .filter(finding -> serviceCause.filter(cause -> cause.covers(finding.cause())).isEmpty()));
         // An update fails while a task cannot reach its data, and neither a rollback nor another update would help.
         boolean lacksData =
-                slotFindings.stream().anyMatch(finding -> finding.cause().problem() == ProblemKind.DATA_ELSEWHERE);
+                slotFindings.stream().anyMatch(finding -> finding.cause().problem() == ProblemKind.DATA_ELSEWHERE
+                        || finding.cause().problem() == ProblemKind.WRITER_LOST);
         findings.addAll(lacksData ? 0 : findings.size(), slotFindings);
         // A crash loop and a failed update already report these failures.
         if (serviceCause.filter(cause -> cause.urgency() != Urgency.URGENCY_NOTE).isEmpty()
@@ -279,6 +281,7 @@ public final class Explanations {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
+        new WriterCauses(state).sharing(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.secondDatabase(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         ImageVolumeCauses.of(state, service).forEach(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.excludedCopy(service, nowMillis).ifPresent(cause -> findings.add(Finding.of(service, cause)));

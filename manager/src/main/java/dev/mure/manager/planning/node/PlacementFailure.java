@@ -34,7 +34,9 @@ public enum PlacementFailure {
     /** One of the task's volumes is being moved from or to the node. */
     VOLUME_MOVING,
     /** A task of a removed service is still stopping on the node and uses the same data. */
-    DATA_IN_USE;
+    DATA_IN_USE,
+    /** Another replica has the data that one of the task's exclusive mounts would get on the node. */
+    SECOND_WRITER;
 
     public Optional<PlacementFailure> unless(boolean passed) {
         return passed ? Optional.empty() : Optional.of(this);
@@ -56,6 +58,7 @@ public enum PlacementFailure {
             case MAX_REPLICAS -> "max replicas per node limit exceed on " + nodes;
             case HOST_PORT -> "host-mode port already in use on " + nodes;
             case DATA_IN_USE -> "a removed service still uses its data on " + nodes;
+            case SECOND_WRITER -> "another replica writes its data on " + nodes;
             case VOLUME_OUTDATED -> "its volume is outdated on " + nodes;
             case VOLUME_MOVING -> "its volume is being moved or restored on " + nodes;
             case VOLUME -> "its volume is being removed from " + nodes;

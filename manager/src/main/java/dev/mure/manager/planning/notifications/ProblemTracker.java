@@ -180,6 +180,9 @@ final class ProblemTracker {
     }
 
     private long delayMillis(String key) {
+        if (ProblemKeys.isLostWriter(key)) {
+            return 0; // The service does not fail over unless an operator acts.
+        }
         if (current.isMaintenance(key)) {
             return MAINTENANCE_MILLIS;
         }
@@ -207,7 +210,7 @@ final class ProblemTracker {
      */
     private Optional<String> outageToList(TrackedProblem.Builder problem, Explanation content) {
         if (problem.getPhase() != Phase.PENDING || !problem.getListedIn().isEmpty()
-                || ProblemKeys.isOutage(problem.getKey())) {
+                || ProblemKeys.isOutage(problem.getKey()) || ProblemKeys.isLostWriter(problem.getKey())) {
             return Optional.empty();
         }
         // A backup fails only when it is due, which may be a day later.

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.planning.storage.location.DataClaim;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.DataNodes;
+import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
 import dev.mure.manager.planning.storage.location.RemovalFence;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
@@ -79,6 +80,7 @@ final class NodeRanking {
     private final DataLocator data;
     private final BindLocator binds;
     private final RemovalFence fence;
+    private final ExclusiveReplicas replicas;
     private final VolumeGroups volumeGroups;
     private final CapacityHolds capacityHolds;
     /**
@@ -96,6 +98,7 @@ final class NodeRanking {
         this.data = new DataLocator(state);
         this.binds = new BindLocator(state);
         this.fence = new RemovalFence(state);
+        this.replicas = new ExclusiveReplicas(state);
         for (Node node : ClusterCapacity.candidates(state)) {
             Candidate candidate = new Candidate(candidates.size(), NodeCapacity.of(state, node));
             candidates.add(candidate);
@@ -134,6 +137,9 @@ final class NodeRanking {
 
     /** Places the task on the best node and reserves capacity there; empty if no node fits. */
     Optional<NodeAssignment> place(Task task) {
+        if (replicas.waitOf(task).isPresent()) {
+            return Optional.empty();
+        }
         TaskClass taskClass = classify(task);
         Map<String, ResourceDemand> takenOver = takenOver(task);
         if ((takenOver.isEmpty() && unplaceable.contains(taskClass))
@@ -141,7 +147,7 @@ final class NodeRanking {
             return Optional.empty();
         }
         Optional<Candidate> best = findBest(task, taskClass, takenOver);
-        if (best.isEmpty() && takenOver.isEmpty()) {
+        if (best.isEmpty() && takenOver.isEmpty() && !replicas.restricts(task)) {
             unplaceable.add(taskClass);
         }
         return best.map(match -> assign(match, task, requirementsOf(taskClass, task), takenOver));
@@ -192,6 +198,10 @@ final class NodeRanking {
 
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
     Refusal explainUnschedulable(Task task) {
+        Optional<String> wait = replicas.waitOf(task).map(replicas::describe);
+        if (wait.isPresent()) {
+            return new Refusal(Code.EXCLUSIVE_MOUNT_IN_USE, wait.get());
+        }
         TaskClass taskClass = Optional.ofNullable(dataBoundClasses.get(task.getId())).orElseGet(() -> classify(task));
         Map<String, ResourceDemand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
         Optional<InPlaceUpdates.Blocker> blocker = findInPlaceBlocker(task, taskClass, takenOver);
@@ -199,7 +209,7 @@ final class NodeRanking {
             return new Refusal(blocker.get().stopping() ? Code.WAITING_FOR_DATA : Code.OLD_TASK_USES_CAPACITY,
                     blocker.get().describe());
         }
-        String reason = takenOver.isEmpty()
+        String reason = takenOver.isEmpty() && !replicas.restricts(task)
                 ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
                 : reason(task, taskClass, takenOver);
         Optional<Node> awaited = awaitedNode(task, taskClass.data);
@@ -263,7 +273,7 @@ final class NodeRanking {
                     groupCounts,
                     otherTasks, candidate.liveTasks - outgoing[candidate.position], isPredecessorNode);
             // The rank comes first, because it rules out most nodes, and checking addresses visits a node's tasks.
-            if ((best.isEmpty() || next.isBetterThan(best.get()))
+            if ((best.isEmpty() || next.isBetterThan(best.get())) && !replicas.isTaken(task, candidate.nodeId())
                     && candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
                 best = Optional.of(next);
             }
@@ -299,6 +309,7 @@ final class NodeRanking {
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
         data.recordPlacement(task, candidate.nodeId());
         binds.recordPlacement(task, candidate.nodeId());
+        replicas.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
         outgoingOf(task).addPredecessorOf(task);
         serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
@@ -324,6 +335,7 @@ final class NodeRanking {
             ResourceDemand inherited = takenOver(takenOver, candidate);
             candidate.capacity.findFailure(requirements, inherited)
                     .or(() -> dataFailure(task, taskClass, candidate))
+                    .or(() -> PlacementFailure.SECOND_WRITER.unless(!replicas.isTaken(task, candidate.nodeId())))
                     .ifPresent(match -> rejectedNodes
                             .add(unschedulableReasons.describe(candidate.capacity, match, requirements, inherited)));
         }

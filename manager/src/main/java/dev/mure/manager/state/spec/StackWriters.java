@@ -41,9 +41,13 @@ public final class StackWriters {
 
     /** Returns the services of a stack that mount the source in any of their revisions. */
     public static Stream<Service> members(ClusterState state, String stack, String source) {
+        return mounting(state, source).filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack));
+    }
+
+    /** As {@link #members}, for all stacks and none. */
+    public static Stream<Service> mounting(ClusterState state, String source) {
         String normalized = BindSources.normalize(source);
-        return Stream.of(normalized, normalized + '/').flatMap(spelling -> state.servicesMounting(spelling).stream())
-                .filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack));
+        return Stream.of(normalized, normalized + '/').flatMap(spelling -> state.servicesMounting(spelling).stream());
     }
 
     /** Returns the specs that the stack's deployment has yet to apply, except those of jobs. */

@@ -185,7 +185,7 @@ class HostPathsTest extends SampleServicesFixture {
     void aRequestThatStartsNoTaskQueriesNoNodeAndKeepsTheSurvey() {
         addAgentsWithCopies();
         ServiceSpec.Builder spec = mounting("shop_db", "/db").toBuilder();
-        spec.getReplicatedBuilder().setReplicas(3);
+        spec.setShareVolumes(true).getReplicatedBuilder().setReplicas(3);
         DeployStackRequest.Builder deployment = DeployStackRequest.newBuilder();
         deployment.getStackBuilder().setName("shop").addServicesBuilder().setSpec(spec);
         control.deployStack(deployment.build());

@@ -297,7 +297,7 @@ class VolumeMoveTest {
                         web -> web.reportVolumeSupport("n2", "install rsync")),
                 refusal("global service web uses it on n1", web -> web.remove().settle().createGlobal("db:1")
                         .update(spec -> MoveScenario.mount(spec, "data")).settleFor(30_000)),
-                refusal("n2 has its own volume data, which is in use", web -> web.scale(3)),
+                refusal("n2 has its own volume data, which is in use", web -> onePerNode(web).scale(3)),
                 refusal("volume data has driver options", web -> {
                     NamedObject.Builder volume =
                             web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow().toBuilder();
@@ -339,8 +339,13 @@ class VolumeMoveTest {
         assertThat(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()).level()).isEqualTo(15);
     }
 
+    private static Scenario onePerNode(Scenario web) {
+        return web.update(spec -> spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(1))).settleFor(6_000);
+    }
+
     @Test
     void anOutdatedCopyIsClosedToTasksUntilAUserDeletesIt() throws Exception {
+        web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder().setShareVolumes(true)));
         cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.availability("n3", Node.Availability.PAUSE).scale(2)
                 .settle();
         assertThat(cluster.started()).isEqualTo("n2 n2");
@@ -461,7 +466,7 @@ class VolumeMoveTest {
 
     @Test
     void aChosenTargetHasNoDataOfASlotThatWasScaledAway() throws Exception {
-        web.scale(2).settleFor(6_000);
+        onePerNode(web).scale(2).settleFor(6_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2");
         web.scale(1).settleFor(6_000);
         assertThat(cluster.request(MoveVolumeRequest.newBuilder().setFrom("n1")).move().getTargetNodeId())

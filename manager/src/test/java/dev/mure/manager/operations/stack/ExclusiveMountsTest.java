@@ -36,7 +36,7 @@ class ExclusiveMountsTest {
         };
     }
 
-    private static ServiceSpec.Builder with(ServiceSpec.Builder spec, String text) {
+    static ServiceSpec.Builder with(ServiceSpec.Builder spec, String text) {
         try {
             TextFormat.merge(text, spec);
             return spec;

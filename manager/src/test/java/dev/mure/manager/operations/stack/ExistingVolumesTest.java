@@ -310,6 +310,8 @@ class ExistingVolumesTest {
         "db:0, dump, '', warning",
         "other:1, db, '', warning",
         "db:0, db, start-first, warning",
+        "db:0, db, start-first database, refusal",
+        "db:0, db, on purpose, warning",
         "db:0, db, file, warning",
         "db:0, db, socket, nothing",
         "db:0, db, excluded, nothing",
@@ -325,6 +327,11 @@ class ExistingVolumesTest {
             switch (traits) {
                 case "auto" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.AUTO);
                 case "start-first" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
+                case "start-first database" -> {
+                    spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
+                    spec.getTaskBuilder().getContainerBuilder().getMountsBuilderList().getLast().setTarget("/pgdata");
+                }
+                case "on purpose" -> spec.setShareVolumes(true);
                 case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
                 default -> on(traits.contains("excluded") ? "n1" : "n2").accept(spec);
             }

@@ -71,8 +71,12 @@ class MountTableTest {
         switch (kind) {
             case "named volume" -> mount.setType(Mount.Type.VOLUME).setSource("data");
             case "read-only named volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").setReadOnly(true);
-            case "network volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").getVolumeOptionsBuilder()
-                    .getDriverConfigBuilder().setName("rclone");
+            case "exclusive network volume" -> mount.setType(Mount.Type.VOLUME).setSource("data")
+                    .getVolumeOptionsBuilder().getDriverConfigBuilder().setName("rclone");
+            case "other network volume" -> {
+                choose("exclusive network volume");
+                mount.setTarget("/files");
+            }
             case "directory", "exclusive directory" -> copy.setFile(false);
             case "directory that is empty elsewhere" -> {
                 mount.setTarget("/files");
@@ -83,7 +87,11 @@ class MountTableTest {
                 mount.setTarget("/cache");
                 emptyOnN2 = true;
             }
-            case "directory on shared storage" -> copy.setShared(true);
+            case "exclusive directory on shared storage" -> copy.setShared(true);
+            case "other directory on shared storage" -> {
+                copy.setShared(true);
+                mount.setTarget("/files");
+            }
             case "changing file on shared storage" -> copy.setFile(true).setShared(true);
             case "changing file" -> copy.setFile(true);
             case "unchanged file", "unchanged file on shared storage" -> {

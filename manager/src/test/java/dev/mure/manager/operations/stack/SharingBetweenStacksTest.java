@@ -156,8 +156,10 @@ class SharingBetweenStacksTest extends DeployerFixture {
                 .containsExactly("bind source /srv/db is in use by stack"
                         + " shop on n1, and service copy_db would be a second database on the same files, which can destroy them:"
                         + " give this stack its own directory");
-        assertThat(explain()).singleElement().returns(Urgency.URGENCY_NOTE, Explanation::getUrgency)
-                .returns("shop_db runs the same image on bind source /srv/db on n1", Explanation::getSummary);
+        assertThat(explain()).allMatch(note -> note.getUrgency() == Urgency.URGENCY_NOTE)
+                .extracting(Explanation::getSummary)
+                .containsExactly("shop_db runs the same image on bind source /srv/db on n1",
+                        "copy_db runs the same image on bind source /srv/db on n1");
         assertThat(new Explanations(StackIsolation.of(shop.state(), "copy"), shop.cluster.now(),
                 ManagerObservations.HEALTHY)
                 .all()).as("for a deploy certificate").isEmpty();

@@ -458,8 +458,11 @@ class VolumeBackupTest extends BackupFixture {
     @Test
     void aNameThatTwoNodesUseIsNotBackedUp() throws Exception {
         set(policy("@hourly"));
-        stack.updateManually("db", StackScenario.replicas(2));
-        cluster.settleFor(6_000);
+        stack.updateManually("db", spec -> {
+            spec.getTaskBuilder().getPlacementBuilder().setMaxReplicas(1);
+            return StackScenario.replicas(2).apply(spec);
+        });
+        cluster.settleFor(12_000);
         pass(2);
         assertThat(explanation("backup-failed").getSummary()).endsWith("such as data-{{.Task.Slot}}");
         assertThat(orders("n1")).isEmpty();

@@ -64,7 +64,7 @@ class NodeForecastTest {
         Scenario cluster = Scenario.nodes(2).create("db", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"));
-            return spec;
+            return spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(1));
         }).scale(1).settleFor(6_000);
         assertThat(outcomes(cluster)).singleElement().asString().startsWith("1 STRANDED its data (data) is on n1");
         assertThat(forecastDrain(cluster, true).stoppedServiceIds()).containsExactly("web");

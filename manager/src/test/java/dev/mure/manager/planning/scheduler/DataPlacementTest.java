@@ -6,6 +6,8 @@ import static dev.mure.manager.planning.scheduler.PlacementScenario.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.v1.Node;
+import dev.mure.v1.TaskSpec;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,8 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that tasks are scheduled on the nodes that hold their volume data. */
 class DataPlacementTest {
 
+    /** Replicas with an exclusive volume must ask for separate copies. */
+    private static final UnaryOperator<TaskSpec.Builder> ONE_PER_NODE =
+            spec -> spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(1));
+
     private static PlacementScenario db(String holders) {
-        PlacementScenario scenario = nodes("n1", "n2", "n3").service("db", volume("data"));
+        PlacementScenario scenario = nodes("n1", "n2", "n3").service("db", volume("data"), ONE_PER_NODE);
         return holders.isEmpty() ? scenario : scenario.volumeHolders("data", holders);
     }
 
@@ -40,7 +46,7 @@ class DataPlacementTest {
 
     @Test
     void aSecondServiceFollowsTheSharedVolumeToEachNode() {
-        PlacementScenario scenario = db("n1:db.1 n3:db.2").service("job", volume("data"));
+        PlacementScenario scenario = db("n1:db.1 n3:db.2").service("job", volume("data"), ONE_PER_NODE);
         assertThat(scenario.tasks("job", 2).placement("job")).isEqualTo("n1 n3");
     }
 
@@ -110,7 +116,7 @@ class DataPlacementTest {
 
     @Test
     void theOtherSlotsStartElsewhereOnceOneHasTakenOverTheData() {
-        PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), cpus(3))
+        PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), cpus(3), ONE_PER_NODE)
                 .volumeHolders("data", "n2:old.1");
         assertThat(scenario.tasks("db", 3).placement("db")).isEqualTo("n2 n1 -");
         assertThat(scenario.pendingReason("db.3"))

@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServicePatch;
 import dev.mure.manager.replication.leader.Decision;
@@ -34,6 +35,8 @@ record PatchHandler(ClusterReads reads, ImageResolver images, ExistingDataQuery 
         ResolvedImage image = IdempotentRequest.isApplied(state, ControlGrpc.getPatchServiceMethod(), request)
                 ? ResolvedImage.NONE
                 : images.resolve(pinned);
-        return existingData.forService(patch.decision(queried, pinned.getSpec(), image), pinned.getSpec());
+        return ExclusiveMountCheck.forService(
+                existingData.forService(patch.decision(queried, pinned.getSpec(), image), pinned.getSpec()),
+                pinned.getSpec(), false);
     }
 }

@@ -12,6 +12,7 @@ import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
@@ -91,7 +92,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     false, request.getMessage());
             return QuotaCheck.of("service", request.getSpec().getName(), request.hasArrival()
                     ? new ImportService(creation, request.getArrival())
-                    : existingData.forService(creation, request.getSpec()));
+                    : ExclusiveMountCheck.forService(existingData.forService(creation, request.getSpec()),
+                            request.getSpec(), request.hasSent()));
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
@@ -118,7 +120,9 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
     private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
             throws RejectedException, InterruptedException {
-        return existingData.forService(new UpdateService(request, images.resolve(request)), request.getSpec());
+        return ExclusiveMountCheck.forService(
+                existingData.forService(new UpdateService(request, images.resolve(request)), request.getSpec()),
+                request.getSpec(), request.hasSent());
     }
 
     private ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {

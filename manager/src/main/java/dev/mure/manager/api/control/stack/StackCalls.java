@@ -12,6 +12,7 @@ import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.object.ImageValidation;
+import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.DeployStack;
@@ -120,13 +121,17 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     private Decision<DeployStackResponse> deployment(DeployStackRequest request, ClusterState state)
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
-        if (!caller.isDeployer()) {
-            return existingData.forDeployment(new DeployStack(request, resolveImages(request), ids, caller.describe()),
-                    request.getStack());
+        Decision<DeployStackResponse> deployment;
+        if (caller.isDeployer()) {
+            RestrictedDeployment restricted =
+                    new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
+            restricted.check(state);
+            deployment = restricted.with(resolveImages(request));
+        } else {
+            deployment = new DeployStack(request, resolveImages(request), ids, caller.describe());
         }
-        RestrictedDeployment restricted = new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
-        restricted.check(state);
-        return existingData.forDeployment(restricted.with(resolveImages(request)), request.getStack());
+        return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, request.getStack()),
+                request.getStack());
     }
 
     private Decision<RollBackStackResponse> rollback(RollBackStackRequest request, Caller caller) {

@@ -11,6 +11,7 @@ import java.util.Optional;
  */
 public final class ProblemKeys {
     private static final String OUTAGE = "outage/";
+    private static final String LOST_WRITER = "writer/";
     private static final String BACKUP = "backup/";
 
     private ProblemKeys() {}
@@ -40,6 +41,15 @@ public final class ProblemKeys {
     /** Returns the key for a service's tasks that fail. */
     public static String tasks(String serviceId) {
         return "tasks/" + serviceId;
+    }
+
+    /** Returns the key for a service that waits for a node that is down, because its task there may still write. */
+    public static String lostWriter(String serviceId) {
+        return LOST_WRITER + serviceId;
+    }
+
+    public static boolean isLostWriter(String key) {
+        return key.startsWith(LOST_WRITER);
     }
 
     public static String backup(String volume) {

@@ -26,6 +26,8 @@ public enum ProblemKind {
     VOLUME_BEING_REMOVED,
     DATA_IN_USE,
     VOLUME_OUTDATED,
+    // A task waits so that an exclusive mount has one writer, or replicas have shared such a mount all along.
+    SECOND_WRITER, WRITER_LOST, REPLICAS_SHARE_DATA,
     // Services do not share a volume that they all name.
     VOLUME_SPLIT,
     // Services of two stacks run the same database on the same files.

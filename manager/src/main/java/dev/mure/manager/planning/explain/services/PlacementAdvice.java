@@ -16,6 +16,7 @@ import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.RequiredNetwork;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.storage.location.DataLocator;
+import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -70,12 +71,16 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
                     .orElse(SmallNetworks.ENLARGE);
             case NO_GENERIC_RESOURCE ->
                     capacity.keepReservations(holds, data).orElseGet(() -> adviseOnGenericResource(service, task));
-            case MAX_REPLICAS_REACHED -> new Advice("add a node, or allow more replicas per node",
-                    "mure service update --replicas-max-per-node "
-                            + (spec(task).getPlacement().getMaxReplicas() + 1) + ' '
-                            + service.getName());
+            case MAX_REPLICAS_REACHED -> !ExclusiveReplicas.commonMounts(state, service,
+                    state.currentRevision(service).orElseGet(Revision::getDefaultInstance)).isEmpty()
+                            ? ADD_NODE
+                            : new Advice("add a node, or allow more replicas per node",
+                                    "mure service update --replicas-max-per-node "
+                                            + (spec(task).getPlacement().getMaxReplicas() + 1) + ' '
+                                            + service.getName());
             case PORT_TAKEN -> new PortAdvice(state).forUnschedulable(service, task, suitable);
             case DATA_IN_USE -> AWAIT_REMOVAL;
+            case SECOND_WRITER -> new Advice("add a node, or run fewer replicas", ADD_NODE_COMMAND);
             case VOLUME_OUTDATED -> new MoveCauses(state).adviseOnOutdated(task);
             case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
             default -> ADD_NODE;

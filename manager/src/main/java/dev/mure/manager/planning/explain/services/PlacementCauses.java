@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain.services;
 import dev.mure.manager.planning.explain.cluster.UnavailableNodes;
 import dev.mure.manager.planning.explain.data.BackupCauses;
 import dev.mure.manager.planning.explain.data.DataCauses;
+import dev.mure.manager.planning.explain.data.WriterCauses;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.explain.model.ProblemKind;
@@ -74,6 +75,10 @@ final class PlacementCauses {
     }
 
     private Cause unschedulable(Task task, DataCauses data) {
+        Optional<Cause> secondWriter = new WriterCauses(state).ofPending(task);
+        if (secondWriter.isPresent()) {
+            return secondWriter.get();
+        }
         Optional<SortedSet<String>> holders = dataLocator.allowedNodes(task).required();
         if (holders.isPresent()) {
             List<Node> holderNodes = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
@@ -172,6 +177,9 @@ final class PlacementCauses {
         if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.DATA_IN_USE)) {
             return ProblemKind.DATA_IN_USE;
         }
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.SECOND_WRITER)) {
+            return ProblemKind.SECOND_WRITER;
+        }
         if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.VOLUME_OUTDATED)) {
             return ProblemKind.VOLUME_OUTDATED;
         }
@@ -206,6 +214,7 @@ final class PlacementCauses {
             case VOLUME_MOVING -> "its volume is being moved or restored there";
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
+            case SECOND_WRITER -> "another replica writes its data there";
             case MAX_REPLICAS -> "it already has the service's maximum replicas per node";
             case CONSTRAINTS, PLATFORM, UNSUPPORTED, DEVICE, HOST_PORT, NETWORK, ADDRESS ->
                     String.join("; ", rejected.reasons());

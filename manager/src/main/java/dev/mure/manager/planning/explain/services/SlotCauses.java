@@ -5,6 +5,7 @@ import dev.mure.manager.planning.explain.data.BackupCauses;
 import dev.mure.manager.planning.explain.data.BindCauses;
 import dev.mure.manager.planning.explain.data.DataCauses;
 import dev.mure.manager.planning.explain.data.MoveCauses;
+import dev.mure.manager.planning.explain.data.WriterCauses;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
@@ -66,6 +67,10 @@ public final class SlotCauses {
         Optional<Cause> moving = moves.awaitedBy(newest).map(new MoveCauses(state)::moving);
         if (moving.isPresent()) {
             return moving;
+        }
+        Optional<Cause> earlierWriter = new WriterCauses(state).of(slot);
+        if (earlierWriter.isPresent()) {
+            return earlierWriter;
         }
         // A gated successor may have no problem of its own while its predecessor has one.
         return of(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING

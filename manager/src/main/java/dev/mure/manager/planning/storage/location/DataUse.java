@@ -1,11 +1,11 @@
 package dev.mure.manager.planning.storage.location;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param mount its source is expanded
  */
-public record DataUse(VolumeClient client, Mount mount, boolean job) {
+public record DataUse(VolumeClient client, Mount mount) {
 
     /** Returns the uses of a stored service. */
     public static List<DataUse> of(ClusterState state, Service service) {
@@ -30,7 +30,7 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
         if (!service.getRemoved() && !service.hasOneOff()) {
             state.currentRevision(service).map(revision -> new VolumeClient(service, revision))
                     .ifPresent(client -> client.dataMounts(state)
-                            .forEach(mount -> uses.add(new DataUse(client, mount, service.hasJob()))));
+                            .forEach(mount -> uses.add(new DataUse(client, mount))));
         }
         return uses;
     }
@@ -69,13 +69,14 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
 
     /** Returns the nodes on which this use would surely start a second database on the data of the other one. */
     public List<Node> nodesOfFirstDatabase(ClusterState state, DataUse other) {
-        String target = BindSources.normalize(mount.getTarget());
-        boolean sameDatabase = isClaimed() && !stack().equals(other.stack()) && mayBeDatabase() && other.mayBeDatabase()
-                && mount.getSource().equals(other.mount.getSource())
-                && mount.getVolumeOptions().getSubpath().equals(other.mount.getVolumeOptions().getSubpath())
-                && other.hasSameRepository(client.task().getContainer().getImage()) && program().equals(other.program())
-                && other.client.revision().getImageDetails().getVolumesList().stream()
-                        .anyMatch(declared -> BindSources.normalize(declared).equals(target));
+        // A request's revision lacks the details of its image, which is of the same repository.
+        ImageDetails image = other.client.revision().getImageDetails();
+        boolean sameDatabase =
+                isClaimed() && !stack().equals(other.stack()) && mayBeDatabase(image) && other.mayBeDatabase(image)
+                        && mount.getSource().equals(other.mount.getSource())
+                        && mount.getVolumeOptions().getSubpath().equals(other.mount.getVolumeOptions().getSubpath())
+                        && other.hasSameRepository(client.task().getContainer().getImage())
+                        && program().equals(other.program());
         List<Node> nodes = new ArrayList<>();
         if (sameDatabase) {
             for (Task task : state.tasksOfService(other.client.service().getId())) {
@@ -93,9 +94,10 @@ public record DataUse(VolumeClient client, Mount mount, boolean job) {
         return Stream.concat(container.getCommandList().stream(), container.getArgsList().stream().limit(1)).toList();
     }
 
-    private boolean mayBeDatabase() {
-        return !job && RunData.isWritable(mount) && (isPath() || LocalVolumes.isLocal(mount))
+    private boolean mayBeDatabase(ImageDetails image) {
+        return (isPath() || LocalVolumes.isLocal(mount))
                 && (client.replicas() > 0 || client.service().hasGlobal())
-                && client.service().getEndpoint().getDomainsCount() == 0;
+                && ExclusiveMounts.looksLikeDatabase(client.service(),
+                        client.revision().toBuilder().setImageDetails(image).build(), mount);
     }
 }

@@ -61,11 +61,14 @@ public final class ExclusiveMounts {
 
     /** True if the mount is exclusive, or would be if the service's replicas did not {@link #keepsSharing share}. */
     public static boolean isMeantForOneWriter(ClusterState state, Service service, Revision revision, Mount mount) {
-        if (service.hasJob() || !isVolumeOrDirectory(state, service, mount)) {
-            return false;
-        }
-        return ShareVolumes.of(service).map(shares -> !shares).orElseGet(() -> hasDataTarget(revision, mount)
-                && !isWebsite(service, revision) && !StackWriters.hasOtherWriter(state, service, mount));
+        return looksLikeDatabase(service, revision, mount) && isVolumeOrDirectory(state, service, mount)
+                && (ShareVolumes.of(service).isPresent() || !StackWriters.hasOtherWriter(state, service, mount));
+    }
+
+    /** The part of the rule that needs only the service. It suffices to tell that another instance must not write. */
+    public static boolean looksLikeDatabase(Service service, Revision revision, Mount mount) {
+        return !service.hasJob() && RunData.isWritable(mount) && ShareVolumes.of(service).map(shares -> !shares)
+                .orElseGet(() -> hasDataTarget(revision, mount) && !isWebsite(service, revision));
     }
 
     /** True if the replicas shared their data before it came to count as exclusive, and the user has made no choice. */

@@ -63,8 +63,9 @@ class MoveCausesTest {
                                 .removeNode("n2")),
                 problem(ProblemKind.VOLUME_OUTDATED, Urgency.URGENCY_BROKEN, "no suitable node",
                         "mure volume rm --outdated data",
-                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle()
-                                .availability("n2", Node.Availability.PAUSE)
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web
+                                .update(spec -> spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(1)))
+                                .settleFor(6_000).availability("n2", Node.Availability.PAUSE)
                                 .availability("n3", Node.Availability.PAUSE).scale(2)),
                 problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume release data",
                         cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).refuseStart("has lost its data")),

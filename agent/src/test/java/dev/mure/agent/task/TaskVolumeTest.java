@@ -2,10 +2,10 @@ package dev.mure.agent.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.util.Timestamps;
 import dev.mure.agent.runtime.DirectoryVolumeHost;
 import dev.mure.agent.runtime.VolumeMarker;
 import dev.mure.agent.runtime.VolumePresence;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.ExpectedVolume;
@@ -15,6 +15,7 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeGeneration;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,7 +98,7 @@ class TaskVolumeTest extends SupervisionTestBase {
 
         registry.apply(changed(onVolume(TaskState.TASK_STATE_RUNNING, generation).toBuilder()
                 .addExpectedVolumes(ExpectedVolume.newBuilder().setName("db")
-                        .setRecordedAt(Timestamps.fromMillis(System.currentTimeMillis() + recordedIn * 1_000)))
+                        .setRecordedAt(ProtoTime.toTimestamp(Instant.now().plusSeconds(recordedIn))))
                 .build()));
 
         if (starts) {

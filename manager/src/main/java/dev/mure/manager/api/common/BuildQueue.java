@@ -2,6 +2,7 @@ package dev.mure.manager.api.common;
 
 import com.google.common.base.Throwables;
 import io.grpc.Context;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -41,10 +42,11 @@ public final class BuildQueue {
         try {
             return result.get();
         } catch (ExecutionException e) {
-            Throwables.throwIfInstanceOf(e.getCause(), InterruptedException.class);
-            Throwables.throwIfUnchecked(e.getCause());
+            Throwable cause = Objects.requireNonNull(e.getCause());
+            Throwables.throwIfInstanceOf(cause, InterruptedException.class);
+            Throwables.throwIfUnchecked(cause);
             @SuppressWarnings("unchecked") // The builder throws no other checked exception.
-            E failure = (E) e.getCause();
+            E failure = (E) cause;
             throw failure;
         } finally {
             result.cancel(true);

@@ -23,9 +23,9 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,8 +89,8 @@ public final class BackupGroups {
     }
 
     /** Returns the volume, and those that a chain of tasks ties to it. */
-    public SortedSet<String> members(String volume) {
-        SortedSet<String> members = new TreeSet<>(List.of(volume));
+    public NavigableSet<String> members(String volume) {
+        NavigableSet<String> members = new TreeSet<>(List.of(volume));
         Deque<String> open = new ArrayDeque<>(members);
         while (!open.isEmpty()) {
             for (Writer writer : writersByVolume.getOrDefault(open.pop(), List.of())) {

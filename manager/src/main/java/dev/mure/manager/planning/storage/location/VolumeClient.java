@@ -7,6 +7,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Job;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -49,8 +50,8 @@ public record VolumeClient(Service service, Revision revision) {
         if (spec.hasShareVolumes()) {
             service.setShareVolumes(spec.getShareVolumes());
         }
-        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
-            service.setJob(service.getJob());
+        if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && !service.hasJob()) {
+            service.setJob(Job.getDefaultInstance());
         }
         if (spec.hasGlobal() || spec.hasGlobalJob()) {
             service.setGlobal(GlobalMode.getDefaultInstance());

@@ -57,9 +57,6 @@ class ExistingVolumesTest {
     private static final String ADOPTED =
             "volume data exists on n2 (1MiB, changed 1970-01-01T00:00:02Z), so its services start there";
 
-    private static final Consumer<ServiceSpec.Builder> AS_CACHE =
-            spec -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget("/cache");
-
     private final StackScenario shop = new StackScenario();
     private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
     private final List<PathCopy> paths = new ArrayList<>();
@@ -91,6 +88,10 @@ class ExistingVolumesTest {
             change.accept(mounting(volume).apply(spec));
             return spec;
         };
+    }
+
+    private static Consumer<ServiceSpec.Builder> mountedAt(String target) {
+        return spec -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget(target);
     }
 
     private static Consumer<ServiceSpec.Builder> on(String node) {
@@ -218,7 +219,7 @@ class ExistingVolumesTest {
             switch (reason) {
                 case "constraint" -> {
                     has("n2", copy("data", 2));
-                    on("n1").andThen(AS_CACHE).accept(spec);
+                    on("n1").andThen(mountedAt("/cache")).accept(spec);
                 }
                 case "silent" -> silent = Set.of("n2");
                 default -> has("n2", copy("data", 2).setOutdated(true));
@@ -385,7 +386,7 @@ class ExistingVolumesTest {
     @Test
     void anExcludedCopyIsForgottenOrAdoptedIfNoTaskHasStarted() throws RejectedException {
         has("n2", copy("data", 2));
-        shop.service("db", "db:1", mounting("data", on("none").andThen(AS_CACHE)));
+        shop.service("db", "db:1", mounting("data", on("none").andThen(mountedAt("/cache"))));
         deploy();
         shop.remove();
         assertThat(shop.advance(5).state().objects(NamedObject.KindCase.VOLUME)).isEmpty();

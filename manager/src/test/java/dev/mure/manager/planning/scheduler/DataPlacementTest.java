@@ -16,11 +16,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DataPlacementTest {
 
     /** Replicas with an exclusive volume must ask for separate copies. */
-    private static final UnaryOperator<TaskSpec.Builder> ONE_PER_NODE =
-            spec -> spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(1));
+    private static UnaryOperator<TaskSpec.Builder> perNode(int replicas) {
+        return spec -> spec.setPlacement(spec.getPlacementBuilder().setMaxReplicas(replicas));
+    }
 
     private static PlacementScenario db(String holders) {
-        PlacementScenario scenario = nodes("n1", "n2", "n3").service("db", volume("data"), ONE_PER_NODE);
+        PlacementScenario scenario = nodes("n1", "n2", "n3").service("db", volume("data"), perNode(1));
         return holders.isEmpty() ? scenario : scenario.volumeHolders("data", holders);
     }
 
@@ -46,7 +47,7 @@ class DataPlacementTest {
 
     @Test
     void aSecondServiceFollowsTheSharedVolumeToEachNode() {
-        PlacementScenario scenario = db("n1:db.1 n3:db.2").service("job", volume("data"), ONE_PER_NODE);
+        PlacementScenario scenario = db("n1:db.1 n3:db.2").service("job", volume("data"), perNode(1));
         assertThat(scenario.tasks("job", 2).placement("job")).isEqualTo("n1 n3");
     }
 
@@ -116,7 +117,7 @@ class DataPlacementTest {
 
     @Test
     void theOtherSlotsStartElsewhereOnceOneHasTakenOverTheData() {
-        PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), cpus(3), ONE_PER_NODE)
+        PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), cpus(3), perNode(1))
                 .volumeHolders("data", "n2:old.1");
         assertThat(scenario.tasks("db", 3).placement("db")).isEqualTo("n2 n1 -");
         assertThat(scenario.pendingReason("db.3"))

@@ -19,6 +19,9 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
     /** Hold copies of images, and are usually left unmounted on purpose. */
     private static final Set<String> DISPOSABLE = Set.of("/var/lib/docker", "/var/lib/registry");
     private static final Pattern DAEMON_SUFFIX = Pattern.compile("(d|-server)$");
+    /** A variable or an option that names a server's data directory, with that directory. */
+    private static final Pattern DATA_SETTING =
+            Pattern.compile("(?i)(?:pgdata|dbpath|data[-_]?(?:dir|directory|path))[= ](/\\S*)");
     /** Shorter names, such as {@code sh}, are a prefix of too many words. */
     private static final int MIN_DAEMON_NAME_LENGTH = 5;
 
@@ -29,6 +32,9 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
 
     /** Returns the unmounted paths that almost surely hold data which should outlive a task. */
     public List<String> losingData(boolean job) {
+        if (mountsItsDataDirectory()) {
+            return List.of();
+        }
         return unmounted().stream()
                 .filter(path -> !ExclusiveMounts.isScratch(Mount.newBuilder().setTarget(path).build()))
                 .filter(path -> misplacedMount(path).isPresent() || (!job && isForgottenDatabase(path))).toList();
@@ -46,8 +52,27 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
         List<String> declared = declared();
         return writable.stream().filter(mount -> !declared.contains(target(mount)))
                 .filter(mount -> isBelow(path, target(mount)) || (!ExclusiveMounts.isScratch(mount)
-                        && NameSuggestion.of(path, List.of(target(mount))) != null))
+                        && NameSuggestion.of(path, List.of(target(mount))) != null && !isNumberedDisk(mount, path)))
                 .findFirst();
+    }
+
+    /** True if a setting such as {@code PGDATA} points into a mount, at a place that no anonymous volume shadows. */
+    private boolean mountsItsDataDirectory() {
+        return Stream.concat(container.getEnvList().stream(), Stream.of(commandLine()))
+                .flatMap(text -> DATA_SETTING.matcher(text).results()).map(setting -> normalize(setting.group(1)))
+                .filter(directory -> unmounted().stream().noneMatch(path -> isAtOrBelow(directory, path)))
+                .anyMatch(directory -> container.getMountsList().stream()
+                        .anyMatch(mount -> RunData.isWritable(mount) && isAtOrBelow(directory, target(mount))));
+    }
+
+    /** Beside {@code /data}, {@code /data1} is no typo if the command names it, or a range such as {@code /data{1...4}}. */
+    private boolean isNumberedDisk(Mount mount, String path) {
+        return target(mount).matches(Pattern.quote(path) + "\\d+")
+                && (commandLine().contains(target(mount)) || commandLine().contains(path + '{'));
+    }
+
+    private String commandLine() {
+        return String.join(" ", container.getCommandList()) + ' ' + String.join(" ", container.getArgsList());
     }
 
     private boolean isForgottenDatabase(String path) {
@@ -82,6 +107,10 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
 
     private static boolean isBelow(String path, String parent) {
         return path.startsWith(parent + '/');
+    }
+
+    private static boolean isAtOrBelow(String path, String parent) {
+        return isBelow(path + '/', parent);
     }
 
     /** Returns the mount's target as engines compare it. */

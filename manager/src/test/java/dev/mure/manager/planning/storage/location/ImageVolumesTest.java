@@ -62,4 +62,30 @@ class ImageVolumesTest {
 
         assertThat(new ImageVolumes(container.build(), details).losingData(job)).isEqualTo(words(expected));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            /var/lib/pg/data | /data/pg      | PGDATA=/data/pg           | ''                          | false
+            /var/lib/pg/data | /pg/          | PGDATA=/pg/17             | ''                          | false
+            /var/lib/pg/data | /var/lib/pg   | PGDATA=/var/lib/pg/pgdata | ''                          | false
+            /var/lib/pg/data | /var/lib/pg   | PGDATA=/var/lib/pg/data   | ''                          | true
+            /var/lib/pg/data | /var/lib/pg   | PGDATA=/var/lib/pg/data/x | ''                          | true
+            /var/lib/pg/data | /pg           | PGDATA=/pgdata            | ''                          | true
+            /var/lib/pg/data | /backup       | BACKUP_DIR=/backup        | ''                          | true
+            /var/lib/mysql   | /db           | ''                        | --datadir=/db               | false
+            /data/db         | /mongo        | ''                        | --dbpath /mongo --auth      | false
+            /data            | /data1 /data2 | ''                        | server node/data{1...2}     | false
+            /data            | /data1        | ''                        | server /data1               | false
+            /data            | /data1        | ''                        | server /data                | true
+            /data            | /date         | ''                        | server /data1               | true
+            """)
+    void aServiceMayKeepItsDataElsewhere(String declared, String mounts, String env, String args, boolean loses) {
+        ContainerSpec.Builder container =
+                ContainerSpec.newBuilder().setImage("db").addAllEnv(words(env)).addAllArgs(words(args));
+        words(mounts).forEach(
+                target -> container.addMountsBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget(target));
+        ImageDetails details = ImageDetails.newBuilder().addVolumes(declared).build();
+
+        assertThat(new ImageVolumes(container.build(), details).losingData(false)).hasSize(loses ? 1 : 0);
+    }
 }

@@ -65,6 +65,12 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
                 new EmptyStarts(specs, false), paths);
     }
 
+    /** Refuses nothing. Without a survey, shared storage would pass for a local directory, and tie its task to a node. */
+    public <R extends Message> Decision<R> forImport(Decision<R> decision, ServiceSpec spec)
+            throws InterruptedException {
+        return surveyPaths(List.of(spec)).inExistingServices(decision);
+    }
+
     /** Also surveys the paths of services that the deployment may remove, because its rollback would bring them back. */
     public Decision<DeployStackResponse> forDeployment(Decision<DeployStackResponse> deployment, StackSpec stack)
             throws InterruptedException {

@@ -52,7 +52,7 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
         return extend(decision, this::storeInService);
     }
 
-    /** Extends a request that changes no service, and so has nothing to warn of. */
+    /** Extends a request that chooses no node for a first task, and so has nothing to warn of. */
     public <R extends Message> Decision<R> inExistingServices(Decision<R> decision) {
         return (pending, nowMillis) -> {
             DecisionResult<R> result = decision.decide(pending, nowMillis);

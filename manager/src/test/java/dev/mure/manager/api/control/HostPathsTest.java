@@ -9,6 +9,7 @@ import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.Arrival;
 import dev.mure.v1.CheckHostPathsRequest;
 import dev.mure.v1.CheckHostPathsResponse;
 import dev.mure.v1.CreateServiceRequest;
@@ -121,6 +122,22 @@ class HostPathsTest extends SampleServicesFixture {
         assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(mounting("wiki", "/c")).build())
                 .getWarningsList())
                 .anyMatch(warning -> warning.contains("/c could not be inspected on ancient"));
+    }
+
+    @Test
+    void anImportStoresTheCopiesSoThatItsTaskCanFailOver() {
+        addAgentsWithCopies();
+        ServiceSpec.Builder spec = mounting("git", "/git").toBuilder();
+        spec.getReplicatedBuilder().setReplicas(1);
+        spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget("/etc/git");
+
+        control.createService(CreateServiceRequest.newBuilder().setSpec(spec)
+                .setArrival(Arrival.newBuilder().setSwarmServiceId("old").setPhase(Arrival.Phase.HELD)
+                        .addNodeIds("stale"))
+                .build());
+
+        assertThat(nodesWithData("git", spec.build())).containsExactly("fresh");
+        assertThat(manager.state.current().serviceByName("git").orElseThrow().hasArrival()).isTrue();
     }
 
     @Test

@@ -91,7 +91,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty(),
                     false, request.getMessage());
             return QuotaCheck.of("service", request.getSpec().getName(), request.hasArrival()
-                    ? new ImportService(creation, request.getArrival())
+                    ? existingData.forImport(new ImportService(creation, request.getArrival()), request.getSpec())
                     : ExclusiveMountCheck.forService(existingData.forService(creation, request.getSpec()),
                             request.getSpec(), request.hasSent()));
         });

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.BindSources;
@@ -133,9 +134,12 @@ public final class BindPlanner implements Planner {
             bySource.values().forEach(departure -> addDeparture(task, node, departure));
         }
 
-        /** Returns the content that a path's first task preferred, if no task of the service could go there. */
+        /**
+         * Returns the content that a path's first task preferred, if no task of the service could go there. An imported
+         * task continues with the copy that it had in the swarm.
+         */
         private Optional<PathUse> unusedContent(Task task, String path) {
-            if (findUse(path, _ -> true).isPresent()) {
+            if (findUse(path, _ -> true).isPresent() || ImportPhases.isInProgress(service)) {
                 return Optional.empty();
             }
             Set<String> best = locator.nodesWithData(service, currentSpec);

@@ -7,8 +7,10 @@ import static dev.mure.manager.planning.storage.location.BindMountsTest.surveyed
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.Arrival;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.Node.Availability;
 import dev.mure.v1.Placement;
 import dev.mure.v1.TaskState;
@@ -114,6 +116,18 @@ class DirectoryTiesTest {
                 .scale(2).settleFor(10_000);
 
         assertThat(settledPlacement(web.availability("n1", Availability.DRAIN))).isEqualTo(placement);
+    }
+
+    @Test
+    void anImportedTaskHasLeftNoContentBehindAndFailsOver() {
+        Scenario web = surveyed(idle("/etc/app"), "EMPTY 9 5");
+        web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder()
+                .setArrival(Arrival.newBuilder().setPhase(Arrival.Phase.STARTED).addNodeIds("n3"))));
+        assertThat(settledPlacement(web.scale(1))).isEqualTo("1@n3");
+        web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder().clearArrival()));
+
+        assertThat(explain(web)).isEmpty();
+        assertThat(web.nodeDown("n3").advance(600_000).settle().newest(1).getNodeId()).isEqualTo("n2");
     }
 
     @Test

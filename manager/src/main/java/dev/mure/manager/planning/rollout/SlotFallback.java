@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.state.store.ClusterState;
@@ -39,7 +40,10 @@ record SlotFallback(ClusterState state, Service service, IdSource ids, Plan.Buil
         Optional<Revision> target = state.revision(service.getId(), slot.getFallbackRevision())
                 .filter(revision -> !revision.getRejected() && Rollback.isRunnable(state, revision))
                 .or(() -> isRollback() ? Optional.empty() : new RollbackTargets(state, service).automaticTarget());
-        if (target.isEmpty()) {
+        // After a rollback to the recorded revision, the replacement would be a failed new task again, without end.
+        if (target.isEmpty() || (transition.successor().isPresent()
+                && state.currentRevision(service).filter(current -> CurrentSpec.equal(current, target.get()))
+                        .isPresent())) {
             return false;
         }
         if (state.revision(service.getId(), target.get().getNumber()).isEmpty()) {

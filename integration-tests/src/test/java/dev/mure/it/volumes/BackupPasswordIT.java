@@ -10,6 +10,7 @@ import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -27,10 +28,14 @@ class BackupPasswordIT {
 
     private final MureCli mure = SHARED.get().cli();
 
+    @BeforeAll
+    static void createImageAndSecrets() {
+        HostImages.createBusybox(SHARED.engine("a1").api());
+        S3Server.createSecrets(SHARED.get().cli());
+    }
+
     @Test
     void aPasswordIsRefusedUntilTheRepositoryHasIt(@TempDir Path directory) throws IOException {
-        HostImages.createBusybox(SHARED.engine("a1").api());
-        S3Server.createSecrets(mure);
         Path password = Files.writeString(directory.resolve("password"), "another-password\n");
         String update = "mure secret update s3-password " + password;
         try (S3Server s3 = new S3Server(directory)) {
@@ -55,5 +60,28 @@ class BackupPasswordIT {
         CliResult unchecked = mure.withInput("a-third-password").run("secret", "update", "s3-password", "-");
         assertThat(unchecked.exitCode()).as("%s", unchecked).isZero();
         assertThat(unchecked.err()).contains("could not be tried");
+    }
+
+    @Test
+    void aDeploymentCannotReplaceThePasswordEither(@TempDir Path directory) throws IOException {
+        Path password = Files.writeString(directory.resolve("password"), "the-first-password");
+        try (S3Server s3 = new S3Server(directory)) {
+            Path file = Files.writeString(directory.resolve("compose.yml"), """
+                    services:
+                      db: {image: "bb:1", volumes: ["data:/data"], deploy: {update_config: {monitor: 1s}}}
+                    volumes:
+                      data: {x-mure: {backup-to: "%s"}}
+                    secrets:
+                      password: {file: password}
+                    """.formatted(s3.destination().replace("password=s3-password", "password=password")));
+            String deploy = "mure stack deploy --resolve-image never -c " + file + " shop";
+            mure.type(deploy + " && mure volume backup shop_data").succeeded();
+
+            Files.writeString(password, "another-password");
+            CliResult refused = mure.type(deploy);
+            assertThat(refused.exitCode()).as("%s", refused).isOne();
+            assertThat(refused.err()).contains("secret shop_password", "restic key add");
+            mure.run("volume", "backup", "shop_data").succeeded();
+        }
     }
 }

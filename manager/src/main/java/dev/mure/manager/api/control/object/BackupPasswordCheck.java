@@ -1,18 +1,28 @@
 package dev.mure.manager.api.control.object;
 
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.FanOut;
+import dev.mure.manager.api.common.ReconnectGrace;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** Tries the new content of a secret on the repositories whose password it is. */
-final class BackupPasswordCheck {
+public final class BackupPasswordCheck {
 
     private record Repository(NamedObject record, BackupLocation location) {
 
@@ -31,6 +41,46 @@ final class BackupPasswordCheck {
                     .filter(location -> location.getDestination().getPasswordSecret().equalsIgnoreCase(secret))
                     .forEach(location -> repositories.add(new Repository(record, location)));
         }
+    }
+
+    /**
+     * Tries the passwords that a decision would change, and returns the decision with any warnings.
+     *
+     * @param secrets the names of the secrets that the request writes
+     * @throws RejectedException if a repository answers that its new password is wrong
+     */
+    public static <R> Decision<R> of(Decision<R> decision, List<String> secrets, ClusterState state, ClusterReads reads,
+            AgentQueries agents, BiFunction<R, List<String>, R> addWarnings)
+            throws RejectedException, InterruptedException {
+        List<String> passwords = new ArrayList<>();
+        for (String secret : secrets) {
+            if (new BackupPasswordCheck(state, secret).isNeeded()) {
+                passwords.add(secret);
+            }
+        }
+        if (passwords.isEmpty()) {
+            return decision;
+        }
+        long now = reads.nowMillis();
+        ClusterState updated = NextState.of(state, decision.decide(state, now).mutations(), now);
+        SnapshotQuery query =
+                new SnapshotQuery(agents, new ReconnectGrace(reads::stale), updated, LeaderForwarding.timeLeft());
+        List<String> warnings = new ArrayList<>();
+        for (String secret : passwords) {
+            if (!content(state, secret).equals(content(updated, secret))) {
+                // The same request may end the use of a repository.
+                warnings.addAll(new BackupPasswordCheck(updated, secret).run(query));
+            }
+        }
+        return (pending, nowMillis) -> {
+            DecisionResult<R> result = decision.decide(pending, nowMillis);
+            return new DecisionResult<>(result.mutations(), result.request(), result.noOp(),
+                    addWarnings.apply(result.response(), warnings), result.author());
+        };
+    }
+
+    private static Optional<ByteString> content(ClusterState state, String secret) {
+        return state.objectNamed(KindCase.SECRET, secret).map(object -> object.getSecret().getData());
     }
 
     boolean isNeeded() {

@@ -3,11 +3,8 @@ package dev.mure.manager.api.control.object;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.PageCursor;
-import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
-import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.object.CreateFile;
@@ -15,7 +12,6 @@ import dev.mure.manager.operations.object.FileKinds;
 import dev.mure.manager.operations.object.RemoveFile;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -70,19 +66,8 @@ public final class FileCalls implements ControlMethods.MethodGroup {
         }
         ClusterState state = reads.stale();
         NamedObject secret = ObjectLookup.newest(state, KindCase.SECRET, request.getFile());
-        BackupPasswordCheck check = new BackupPasswordCheck(state, secret.getName());
-        if (!check.isNeeded() || secret.getSecret().getData().equals(request.getData())) {
-            return update;
-        }
-        long now = reads.nowMillis();
-        ClusterState updated = NextState.of(state, update.decide(state, now).mutations(), now);
-        List<String> warnings = check
-                .run(new SnapshotQuery(agents, new ReconnectGrace(reads::stale), updated, LeaderForwarding.timeLeft()));
-        return (pending, nowMillis) -> {
-            DecisionResult<UpdateFileResponse> result = update.decide(pending, nowMillis);
-            return new DecisionResult<>(result.mutations(), result.request(),
-                    result.response().toBuilder().addAllWarnings(warnings).build());
-        };
+        return BackupPasswordCheck.of(update, List.of(secret.getName()), state, reads, agents,
+                (response, warnings) -> response.toBuilder().addAllWarnings(warnings).build());
     }
 
     private static List<NamedObject> requestedFiles(ClusterState state, ListFilesRequest request)

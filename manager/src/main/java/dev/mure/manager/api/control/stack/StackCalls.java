@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.api.control.HostPathQuery;
+import dev.mure.manager.api.control.object.BackupPasswordCheck;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
@@ -43,6 +44,7 @@ import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
+import dev.mure.v1.StackFile;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
@@ -62,6 +64,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     private final LongSupplier stateClock;
     private final ImageResolver images;
     private final ClusterReads reads;
+    private final AgentQueries agents;
     private final ExistingDataQuery existingData;
     private final HostPathQuery paths;
 
@@ -78,6 +81,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         this.ids = ids;
         this.stateClock = stateClock;
         this.reads = reads;
+        this.agents = agents;
         this.existingData = new ExistingDataQuery(agents, reads::stale);
         this.paths = new HostPathQuery(agents, reads::stale);
         this.images = new ImageResolver(reads, agents);
@@ -128,7 +132,10 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             restricted.check(state);
             deployment = restricted.with(resolveImages(request));
         } else {
-            deployment = new DeployStack(request, resolveImages(request), ids, caller.describe());
+            deployment = BackupPasswordCheck.of(
+                    new DeployStack(request, resolveImages(request), ids, caller.describe()),
+                    request.getStack().getSecretsList().stream().map(StackFile::getName).toList(), state, reads, agents,
+                    (response, warnings) -> response.toBuilder().addAllWarnings(warnings).build());
         }
         return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, request.getStack()),
                 request.getStack());

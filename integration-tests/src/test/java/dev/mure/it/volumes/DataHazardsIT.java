@@ -58,10 +58,10 @@ class DataHazardsIT {
             ON_VOLUME.replace("data: {}", "data: {driver_opts: {type: nfs, o: bind, device: EXPORT}}");
 
     /** What a user does to a running database, or what happens to it. The step gets its container. */
-    private record Hazard(String name, String file, BiConsumer<TypedStack, Container> step) {}
+    record Hazard(String name, String file, BiConsumer<TypedStack, Container> step) {}
 
     /** A first deployment, and the words of its refusal. */
-    private record Mistake(String name, String file, List<String> words) {}
+    record Mistake(String name, String file, List<String> words) {}
 
     private static final List<Hazard> HAZARDS = List.of(
             // These two come first, because the volumes that other rows leave behind would cause the same refusals.

@@ -22,19 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("volumes")
 class DumpAndRestoreIT {
 
-    private static final String FILE = """
-            services:
-              db:
-                image: %1$s
-                environment: {POSTGRES_PASSWORD: only-for-tests}
-                stop_signal: SIGINT
-                healthcheck: {test: pg_isready -h 127.0.0.1, interval: 1s, start_period: 2m}
-                volumes: ["%2$s:/var/lib/postgresql/data"]
-                deploy: {update_config: {monitor: 1s}}
-            volumes:
-              %2$s:
-            """;
-
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofEngines(ClusterShape.of(1, 1));
 
@@ -62,7 +49,18 @@ class DumpAndRestoreIT {
     }
 
     private void writeFile(String volume) throws IOException {
-        Files.writeString(directory.resolve("compose.yml"), FILE.formatted(HostImages.POSTGRES, volume));
+        Files.writeString(directory.resolve("compose.yml"), """
+                services:
+                  db:
+                    image: %1$s
+                    environment: {POSTGRES_PASSWORD: only-for-tests}
+                    stop_signal: SIGINT
+                    healthcheck: {test: pg_isready -h 127.0.0.1, interval: 1s, start_period: 2m}
+                    volumes: ["%2$s:/var/lib/postgresql/data"]
+                    deploy: {update_config: {monitor: 1s}}
+                volumes:
+                  %2$s:
+                """.formatted(HostImages.POSTGRES, volume));
     }
 
     private String query(String sql) {

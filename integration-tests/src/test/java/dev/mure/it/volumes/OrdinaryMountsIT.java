@@ -39,7 +39,7 @@ class OrdinaryMountsIT {
     /** Has the same content on both hosts. */
     private static final String COPIED = VolumeHosts.LOCAL + "/STACK/copied";
 
-    private enum Expect {
+    enum Expect {
         /** All tasks run on one node. */
         TOGETHER,
         /** Both nodes run tasks. */
@@ -50,7 +50,7 @@ class OrdinaryMountsIT {
         MOVES
     }
 
-    private record SetUp(String name, String file, int tasks, Set<Expect> expected) {
+    record SetUp(String name, String file, int tasks, Set<Expect> expected) {
 
         SetUp(String name, String file, int tasks, Expect... expected) {
             this(name, file, tasks, Set.of(expected));

@@ -42,8 +42,7 @@ final class DnsForwarder {
      * @param client the name of the service that asks
      */
     CompletableFuture<Optional<byte[]>> forward(EventLoop loop, String client, List<InetSocketAddress> servers,
-            byte[] query,
-            boolean tcp) {
+            DnsRequest query) {
         if (!shares.tryAcquire(client, 1)) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -51,7 +50,7 @@ final class DnsForwarder {
             release(client);
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        PendingQuery pending = new PendingQuery(loop, servers.iterator(), query, tcp);
+        PendingQuery pending = new PendingQuery(loop, servers.iterator(), query);
         loop.execute(pending::start);
         return pending.result.whenComplete((_, _) -> release(client));
     }
@@ -66,18 +65,16 @@ final class DnsForwarder {
 
         private final EventLoop loop;
         private final Iterator<InetSocketAddress> servers;
-        private final byte[] query;
-        private final boolean tcp;
+        private final DnsRequest query;
         private final CompletableFuture<Optional<byte[]>> result = new CompletableFuture<>();
         private final List<UpstreamQuery> outstanding = new ArrayList<>();
         private Optional<byte[]> errorResponse = Optional.empty();
         private Optional<Future<?>> nextAttempt = Optional.empty();
 
-        PendingQuery(EventLoop loop, Iterator<InetSocketAddress> servers, byte[] query, boolean tcp) {
+        PendingQuery(EventLoop loop, Iterator<InetSocketAddress> servers, DnsRequest query) {
             this.loop = loop;
             this.servers = servers;
             this.query = query;
-            this.tcp = tcp;
         }
 
         void start() {
@@ -93,7 +90,7 @@ final class DnsForwarder {
                 return;
             }
             if (servers.hasNext()) {
-                UpstreamQuery upstream = new UpstreamQuery(loop, sockets, servers.next(), query, tcp);
+                UpstreamQuery upstream = new UpstreamQuery(loop, sockets, servers.next(), query);
                 outstanding.add(upstream);
                 var _ = upstream.response().whenComplete((response, _) -> {
                     outstanding.remove(upstream);

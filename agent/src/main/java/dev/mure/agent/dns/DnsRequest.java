@@ -8,20 +8,28 @@ import io.netty.handler.codec.dns.DefaultDnsRecordDecoder;
 import io.netty.handler.codec.dns.DnsRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
+import io.netty.util.AsciiString;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 
-/** A DNS query as received, with builders for its responses (RFC 1035, section 4). */
+/** A DNS query as received, with builders for its responses (RFC 1035, section 4, and RFC 6891 for EDNS). */
 final class DnsRequest {
 
     /** Maximum response size that every client accepts over UDP. */
-    static final int MAX_UDP_BYTES = 512;
+    private static final int PLAIN_UDP_BYTES = 512;
+    private static final int MAX_UDP_BYTES = 65_507;
     static final int MAX_TCP_BYTES = 65_535;
 
     private static final int HEADER_BYTES = 12;
+    private static final int TYPE_AND_CLASS_BYTES = 4;
+    /** The size of a record whose name is a pointer, without its data. */
+    private static final int RECORD_BYTES = 12;
+    private static final int CODE_MASK = 0x000F;
     private static final int IS_RESPONSE = 0x8000;
     /** Opcode 0 is a standard query. */
     private static final int OPCODE_MASK = 0x7800;
@@ -36,28 +44,41 @@ final class DnsRequest {
     private final String name;
     private final int type;
     private final int questionEnd;
+    private final Optional<Edns> edns;
+    private final boolean tcp;
 
-    private DnsRequest(byte[] bytes, String name, int type, int questionEnd) {
+    private DnsRequest(byte[] bytes, String name, int type, int questionEnd, Optional<Edns> edns, boolean tcp) {
         this.bytes = bytes;
         this.name = name;
         this.type = type;
         this.questionEnd = questionEnd;
-    }
-
-    /** True if the message is a response with the query's id. */
-    static boolean isResponseTo(byte[] bytes, byte[] query) {
-        return bytes.length >= HEADER_BYTES && (flags(bytes) & IS_RESPONSE) != 0
-                && bytes[0] == query[0] && bytes[1] == query[1];
+        this.edns = edns;
+        this.tcp = tcp;
     }
 
     /** True if a response is NOERROR or NXDOMAIN rather than a server failure. */
     static boolean isDefinitive(byte[] response) {
-        int code = response[3] & 15;
-        return code == DnsResponseCode.NOERROR.intValue() || code == DnsResponseCode.NXDOMAIN.intValue();
+        return hasCode(response, DnsResponseCode.NOERROR) || hasCode(response, DnsResponseCode.NXDOMAIN);
+    }
+
+    /** True if the queried name does not exist. With answer records, the code is about the target of a CNAME. */
+    static boolean deniesName(byte[] response) {
+        return hasCode(response, DnsResponseCode.NXDOMAIN) && Unpooled.wrappedBuffer(response).getShort(6) == 0;
+    }
+
+    /** Marks NXDOMAIN as authoritative, because older engines otherwise repeat the query at their next server. */
+    static byte[] markFinal(byte[] response) {
+        return hasCode(response, DnsResponseCode.NXDOMAIN)
+                ? ByteBufUtil.getBytes(Unpooled.copiedBuffer(response).setShort(2, flags(response) | AUTHORITATIVE))
+                : response;
+    }
+
+    private static boolean hasCode(byte[] response, DnsResponseCode code) {
+        return (flags(response) & CODE_MASK) == code.intValue();
     }
 
     /** Parses a query. Rejects responses, because two servers could otherwise respond to each other forever. */
-    static DnsRequest parse(byte[] bytes) {
+    static DnsRequest parse(byte[] bytes, boolean tcp) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         if (bytes.length < HEADER_BYTES || (flags(bytes) & (IS_RESPONSE | OPCODE_MASK)) != 0
                 || in.getUnsignedShort(4) != 1) {
@@ -65,12 +86,45 @@ final class DnsRequest {
         }
         in.readerIndex(HEADER_BYTES);
         String name = DefaultDnsRecordDecoder.decodeName(in);
-        if (in.readableBytes() < 4) {
+        if (in.readableBytes() < TYPE_AND_CLASS_BYTES) {
             throw new DecoderException("no type and class");
         }
         int type = in.readUnsignedShort();
         int dnsClass = in.readUnsignedShort();
-        return new DnsRequest(bytes, dnsClass == DnsRecord.CLASS_IN ? name : "", type, in.readerIndex());
+        int questionEnd = in.readerIndex();
+        int records = in.getUnsignedShort(6) + in.getUnsignedShort(8) + in.getUnsignedShort(10);
+        return new DnsRequest(bytes, dnsClass == DnsRecord.CLASS_IN ? name : "", type, questionEnd,
+                Edns.find(in, records), tcp);
+    }
+
+    /** Returns the message, to be forwarded. */
+    ByteBuf content() {
+        return Unpooled.wrappedBuffer(bytes);
+    }
+
+    boolean isOverTcp() {
+        return tcp;
+    }
+
+    /**
+     * True if the message is a response with this query's id and question (RFC 5452, section 9.1). A server that
+     * reports a failure may omit the question.
+     */
+    boolean isAnsweredBy(byte[] message) {
+        if (message.length < HEADER_BYTES || (flags(message) & IS_RESPONSE) == 0
+                || !Arrays.equals(message, 0, 2, bytes, 0, 2)) {
+            return false;
+        }
+        int questions = Unpooled.wrappedBuffer(message).getUnsignedShort(4);
+        return questions == 0 ? !isDefinitive(message) : questions == 1 && hasSameQuestion(message);
+    }
+
+    private boolean hasSameQuestion(byte[] message) {
+        int nameEnd = questionEnd - TYPE_AND_CLASS_BYTES;
+        return message.length >= questionEnd
+                && Arrays.equals(message, nameEnd, questionEnd, bytes, nameEnd, questionEnd)
+                && new AsciiString(message, HEADER_BYTES, nameEnd - HEADER_BYTES, false)
+                        .contentEqualsIgnoreCase(new AsciiString(bytes, HEADER_BYTES, nameEnd - HEADER_BYTES, false));
     }
 
     String name() {
@@ -78,18 +132,17 @@ final class DnsRequest {
     }
 
     /** Builds a response with one A record per address, in random order. */
-    byte[] addressResponse(List<String> addresses, int maxBytes) {
+    byte[] addressResponse(List<String> addresses) {
         List<byte[]> records = new ArrayList<>();
         if (matchesType(DnsRecordType.A)) {
             addresses.forEach(address -> records.add(InetAddress.ofLiteral(address).getAddress()));
             Collections.shuffle(records);
         }
-        return response(DnsRecordType.A, records, maxBytes);
+        return response(DnsRecordType.A, records);
     }
 
-    byte[] pointerResponse(String host, int maxBytes) {
-        return response(DnsRecordType.PTR, matchesType(DnsRecordType.PTR) ? List.of(encodeName(host)) : List.of(),
-                maxBytes);
+    byte[] pointerResponse(String host) {
+        return response(DnsRecordType.PTR, matchesType(DnsRecordType.PTR) ? List.of(encodeName(host)) : List.of());
     }
 
     private boolean matchesType(DnsRecordType recordType) {
@@ -97,14 +150,24 @@ final class DnsRequest {
     }
 
     byte[] errorResponse(DnsResponseCode code) {
-        return ByteBufUtil.getBytes(startResponse(code));
+        return finishResponse(startResponse(code), code);
     }
 
-    private byte[] response(DnsRecordType recordType, List<byte[]> records, int maxBytes) {
+    /** True if the query has an EDNS version that this server does not know. */
+    boolean hasUnknownVersion() {
+        return edns.filter(extension -> extension.version() > 0).isPresent();
+    }
+
+    private int maxResponseBytes() {
+        return tcp ? MAX_TCP_BYTES : Math.clamp(edns.map(Edns::udpBytes).orElse(0), PLAIN_UDP_BYTES, MAX_UDP_BYTES);
+    }
+
+    private byte[] response(DnsRecordType recordType, List<byte[]> records) {
         ByteBuf out = startResponse(DnsResponseCode.NOERROR);
+        int maxBytes = maxResponseBytes() - (edns.isPresent() ? Edns.RECORD_BYTES : 0);
         int recordCount = 0;
         for (byte[] data : records) {
-            if (out.readableBytes() + HEADER_BYTES + data.length > maxBytes) {
+            if (out.readableBytes() + RECORD_BYTES + data.length > maxBytes) {
                 out.setShort(2, out.getUnsignedShort(2) | TRUNCATED);
                 break;
             }
@@ -113,14 +176,19 @@ final class DnsRequest {
             out.writeShort(data.length).writeBytes(data);
             recordCount++;
         }
-        return ByteBufUtil.getBytes(out.setShort(6, recordCount));
+        return finishResponse(out.setShort(6, recordCount), DnsResponseCode.NOERROR);
     }
 
     private ByteBuf startResponse(DnsResponseCode code) {
         ByteBuf out = Unpooled.buffer().writeBytes(bytes, 0, questionEnd);
         out.setShort(2, IS_RESPONSE | AUTHORITATIVE | RECURSION_AVAILABLE | (flags(bytes) & RECURSION_DESIRED)
-                | code.intValue());
+                | (code.intValue() & CODE_MASK));
         return out.setZero(6, HEADER_BYTES - 6);
+    }
+
+    private byte[] finishResponse(ByteBuf out, DnsResponseCode code) {
+        edns.ifPresent(extension -> extension.writeResponseRecord(out.setShort(10, 1), code));
+        return ByteBufUtil.getBytes(out);
     }
 
     private static int flags(byte[] bytes) {

@@ -43,21 +43,25 @@ final class DnsResolver {
     void resolve(EventLoop loop, InetSocketAddress client, byte[] message, boolean tcp, Consumer<byte[]> reply) {
         DnsRequest query;
         try {
-            query = DnsRequest.parse(message);
+            query = DnsRequest.parse(message, tcp);
         } catch (DecoderException e) {
             return;
         }
-        int maxBytes = tcp ? DnsRequest.MAX_TCP_BYTES : DnsRequest.MAX_UDP_BYTES;
-        switch (names.lookUp(client.getAddress().getHostAddress(), query.name())) {
-            case DnsResult.Addresses found -> reply.accept(query.addressResponse(found.addresses(), maxBytes));
-            case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name(), maxBytes));
+        DnsResult result = names.lookUp(client.getAddress().getHostAddress(), query.name());
+        if (query.hasUnknownVersion() && !(result instanceof DnsResult.Drop)) {
+            reply.accept(query.errorResponse(DnsResponseCode.BADVERS_OR_BADSIG));
+            return;
+        }
+        switch (result) {
+            case DnsResult.Addresses found -> reply.accept(query.addressResponse(found.addresses()));
+            case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name()));
             case DnsResult.NotFound _ -> reply.accept(query.errorResponse(DnsResponseCode.NXDOMAIN));
             case DnsResult.Forward(String service, List<String> servers) -> {
                 var _ = forwarder
                         .forward(loop, service, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers),
-                                message, tcp)
+                                query)
                         .thenAccept(response -> reply
-                                .accept(response.orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
+                                .accept(response.map(DnsRequest::markFinal).orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
             }
             case DnsResult.Drop _ -> {
                 // Deliberately no response.

@@ -4,7 +4,6 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -23,12 +22,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class UpstreamQuery {
 
-    private final byte[] query;
+    private final DnsRequest query;
     private final CompletableFuture<byte[]> response = new CompletableFuture<>();
     private final Channel channel;
 
-    UpstreamQuery(EventLoop loop, DnsSockets sockets, InetSocketAddress server, byte[] query, boolean tcp) {
+    UpstreamQuery(EventLoop loop, DnsSockets sockets, InetSocketAddress server, DnsRequest query) {
         this.query = query;
+        boolean tcp = query.isOverTcp();
         Bootstrap bootstrap = sockets.newClient(tcp).group(loop).handler(new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel newChannel) {
@@ -50,7 +50,7 @@ final class UpstreamQuery {
         }
         connected.addListener(future -> {
             if (future.isSuccess()) {
-                var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(query));
+                var _ = channel.writeAndFlush(query.content());
             } else {
                 response.completeExceptionally(future.cause());
             }
@@ -72,7 +72,7 @@ final class UpstreamQuery {
         protected void channelRead0(ChannelHandlerContext context, Object message) {
             ByteBuf content = message instanceof ByteBufHolder packet ? packet.content() : (ByteBuf) message;
             byte[] bytes = ByteBufUtil.getBytes(content);
-            if (DnsRequest.isResponseTo(bytes, query)) {
+            if (query.isAnsweredBy(bytes)) {
                 response.complete(bytes);
                 var _ = context.close();
             }

@@ -26,23 +26,23 @@ class DnsForwarderTest {
         try (MockDnsServer silent = MockDnsServer.silent(); MockDnsServer healthy = new MockDnsServer(0, "")) {
             DnsForwarder forwarder = new DnsForwarder(Duration.ofSeconds(2), 20, DnsSockets.HOST);
             EventLoop loop = loops.next();
-            byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.A);
+            DnsRequest query = DnsRequest.parse(TestDnsClient.encodeQuery("example.com", DnsRecordType.A), false);
             List<InetSocketAddress> servers = List.of(silent.address());
             List<InetSocketAddress> working = List.of(healthy.address());
             List<CompletableFuture<Optional<byte[]>>> pending = new ArrayList<>(
-                    Stream.generate(() -> forwarder.forward(loop, "a", servers, query, false)).limit(18).toList());
-            assertThat(forwarder.forward(loop, "a", working, query, false)).as("beyond its share")
+                    Stream.generate(() -> forwarder.forward(loop, "a", servers, query)).limit(18).toList());
+            assertThat(forwarder.forward(loop, "a", working, query)).as("beyond its share")
                     .isCompletedWithValue(Optional.empty());
-            pending.add(forwarder.forward(loop, "b", servers, query, false));
-            assertThat(forwarder.forward(loop, "b", working, query, false).get()).isPresent();
-            pending.add(forwarder.forward(loop, "b", servers, query, false));
-            assertThat(forwarder.forward(loop, "c", working, query, false)).as("beyond the limit")
+            pending.add(forwarder.forward(loop, "b", servers, query));
+            assertThat(forwarder.forward(loop, "b", working, query).get()).isPresent();
+            pending.add(forwarder.forward(loop, "b", servers, query));
+            assertThat(forwarder.forward(loop, "c", working, query)).as("beyond the limit")
                     .isCompletedWithValue(Optional.empty());
 
             for (CompletableFuture<Optional<byte[]>> future : pending) {
                 assertThat(future.get()).isEmpty();
             }
-            assertThat(forwarder.forward(loop, "a", working, query, false).get()).isPresent();
+            assertThat(forwarder.forward(loop, "a", working, query).get()).isPresent();
         } finally {
             var _ = loops.shutdownGracefully();
         }

@@ -10,14 +10,20 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.lab.FreePorts;
 import dev.mure.v1.Route;
+import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.dns.DatagramDnsResponse;
+import io.netty.handler.codec.dns.DefaultDnsRawRecord;
+import io.netty.handler.codec.dns.DnsRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
+import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.handler.codec.dns.DnsSection;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,6 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class DnsServerTest {
@@ -91,6 +99,87 @@ class DnsServerTest {
         assertThat(TestDnsClient.records(client.queryOverTcp(query))).hasSize(MANY).doesNotHaveDuplicates();
     }
 
+    /** The complete response has 993 bytes. Sizes below 512 count as 512. */
+    @ParameterizedTest
+    @CsvSource({"0, 29", "512, 29", "992, 59", "993, 60", "8192, 60", "65535, 60"})
+    void fillsTheSizeThatAClientAnnounces(int udpBytes, int records) throws Exception {
+        listen();
+
+        DatagramDnsResponse response = TestDnsClient
+                .decode(client.query(TestDnsClient.encodeQuery("many", DnsRecordType.A, opt(udpBytes, 0))));
+
+        assertThat(response.count(DnsSection.ANSWER)).isEqualTo(records);
+        assertThat(response.isTruncated()).isEqualTo(records < MANY);
+        assertThat(response.<DnsRecord>recordAt(DnsSection.ADDITIONAL).type()).isEqualTo(DnsRecordType.OPT);
+        response.release();
+    }
+
+    /** An OPT record's TTL has the upper bits of the response code, the version, and the flag for DNSSEC. */
+    @ParameterizedTest
+    @CsvSource({"db, 0x00008000, 0x00008000, 1", "example.com, 0, 0, 0", "db, 0x00010000, 0x01000000, 0"})
+    void respondsToEdnsWithVersionZero(String name, int asked, int responded, int records) throws Exception {
+        listen();
+
+        DatagramDnsResponse response =
+                TestDnsClient.decode(client.query(TestDnsClient.encodeQuery(name, DnsRecordType.A, opt(4096, asked))));
+
+        assertThat(response.<DnsRecord>recordAt(DnsSection.ADDITIONAL).timeToLive()).isEqualTo(responded);
+        assertThat(response.count(DnsSection.ANSWER)).isEqualTo(records);
+        response.release();
+    }
+
+    private static DnsRecord opt(int udpBytes, int ttl) {
+        return new DefaultDnsRawRecord("", DnsRecordType.OPT, udpBytes, ttl, Unpooled.EMPTY_BUFFER);
+    }
+
+    @Test
+    void marksAnUnknownOutsideNameAsFinal() throws Exception {
+        try (MockDnsServer upstream = new MockDnsServer(3, "")) {
+            hostResolvers.add(upstream.address());
+            listen();
+
+            DatagramDnsResponse response =
+                    TestDnsClient.decode(client.query(TestDnsClient.encodeQuery("gone", DnsRecordType.A)));
+
+            assertThat(response.code()).isEqualTo(DnsResponseCode.NXDOMAIN);
+            assertThat(response.isAuthoritativeAnswer()).isTrue();
+            response.release();
+        }
+    }
+
+    @Test
+    void waitsForTheUpstreamResponseThatHasTheQuestion() throws Exception {
+        try (DatagramSocket upstream = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            hostResolvers.add((InetSocketAddress) upstream.getLocalSocketAddress());
+            listen();
+            try (TestDnsClient asker = new TestDnsClient("127.64.1.10", serverAddress)) {
+                byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.A);
+                asker.send(query);
+                DatagramPacket forwarded = new DatagramPacket(new byte[512], 512);
+                upstream.receive(forwarded);
+                byte[] right = response(query, "EXAMPLE.com", DnsRecordType.A);
+                byte[] withoutQuestion = Arrays.copyOf(right, 12);
+                withoutQuestion[5] = 0;
+
+                for (byte[] response : List.of(response(query, "example.org", DnsRecordType.A),
+                        response(query, "example.com", DnsRecordType.AAAA), Arrays.copyOf(right, 15), withoutQuestion,
+                        right)) {
+                    upstream.send(new DatagramPacket(response, response.length, forwarded.getSocketAddress()));
+                }
+
+                assertThat(asker.receive()).isEqualTo(right);
+            }
+        }
+    }
+
+    /** Returns an empty response with the query's id. */
+    private static byte[] response(byte[] query, String name, DnsRecordType type) {
+        byte[] response = TestDnsClient.encodeQuery(name, type);
+        System.arraycopy(query, 0, response, 0, 2);
+        response[2] |= (byte) 0x80;
+        return response;
+    }
+
     @Test
     void variesTheOrderOfTasks() throws Exception {
         listen();
@@ -134,7 +223,7 @@ class DnsServerTest {
     void failsOverToTheNextResolver() throws Exception {
         try (MockDnsServer silent = MockDnsServer.silent();
                 MockDnsServer broken = new MockDnsServer(2, "");
-                MockDnsServer healthy = new MockDnsServer(3, "none such")) {
+                MockDnsServer healthy = new MockDnsServer(0, "an answer")) {
             MockDnsServer closed = new MockDnsServer(0, "");
             closed.close();
             hostResolvers.addAll(List.of(closed.address(), silent.address(), broken.address(), healthy.address()));

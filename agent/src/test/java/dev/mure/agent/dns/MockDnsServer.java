@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A mock of the host's name server. Responds with the query's id, a fixed response code and a fixed payload. */
+/** A mock of the host's name server. Repeats the query with a fixed response code and a fixed payload. */
 final class MockDnsServer implements AutoCloseable {
 
     private static final int SILENT = -1;
@@ -41,11 +41,11 @@ final class MockDnsServer implements AutoCloseable {
     }
 
     byte[] responseTo(byte[] query) {
-        byte[] response = Arrays.copyOf(query, 12 + payload.length());
+        byte[] response = Arrays.copyOf(query, query.length + payload.length());
         response[2] = (byte) 0x81;
         response[3] = (byte) responseCode;
         for (int i = 0; i < payload.length(); i++) {
-            response[12 + i] = (byte) payload.charAt(i);
+            response[query.length + i] = (byte) payload.charAt(i);
         }
         return response;
     }

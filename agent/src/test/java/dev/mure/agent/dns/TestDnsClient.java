@@ -46,11 +46,12 @@ final class TestDnsClient implements AutoCloseable {
         socket.setSoTimeout(TIMEOUT_MILLIS);
     }
 
-    static byte[] encodeQuery(String name, DnsRecordType type) {
+    static byte[] encodeQuery(String name, DnsRecordType type, DnsRecord... additional) {
         EmbeddedChannel encoder = new EmbeddedChannel(new DatagramDnsQueryEncoder());
-        encoder.writeOutbound(
-                new DatagramDnsQuery(ANY, ANY, NEXT_ID.incrementAndGet() & 0xFFFF).setRecursionDesired(true)
-                        .setRecord(DnsSection.QUESTION, new DefaultDnsQuestion(name, type)));
+        DatagramDnsQuery query = new DatagramDnsQuery(ANY, ANY, NEXT_ID.incrementAndGet() & 0xFFFF)
+                .setRecursionDesired(true).setRecord(DnsSection.QUESTION, new DefaultDnsQuestion(name, type));
+        Arrays.stream(additional).forEach(record -> query.addRecord(DnsSection.ADDITIONAL, record));
+        encoder.writeOutbound(query);
         io.netty.channel.socket.DatagramPacket packet = encoder.readOutbound();
         try {
             return ByteBufUtil.getBytes(packet.content());

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * @param callers every known task and standalone container, by each of its addresses
  * @param stackServices the lower-case names of services that belong to stacks
  * @param stackHostnames the host names of each stack's tasks, including unreachable ones
- * @param servers the upstream name servers configured for a task on this node, by each of the task's addresses; does
+ * @param servers the upstream name servers configured for a task on any node, by each of the task's addresses; does
  *     not include the host's name servers
  * @param mesh the range of the nodes' mesh addresses; empty if no network has ever existed
  */
@@ -96,12 +96,17 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
         }
         localTasks.forEach(task -> addCaller.accept(task.getAddressesList(),
                 routeByServiceId.getOrDefault(task.getServiceId(), Route.getDefaultInstance())));
-        Map<String, List<String>> servers = new HashMap<>();
-        localTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
-                .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
-                        task.getSpec().getContainer().getDns().getNameserversList())));
-        return new DnsTable(networks, callers, stackServices, stackHostnames(routes), servers,
+        return new DnsTable(networks, callers, stackServices, stackHostnames(routes), servers(routes, localTasks),
                 AddressRange.parse(mesh.getSubnet()));
+    }
+
+    private static Map<String, List<String>> servers(Collection<Route> routes, Collection<Assignment> localTasks) {
+        Map<String, List<String>> servers = new HashMap<>();
+        routes.stream().flatMap(route -> route.getNameServersList().stream()).forEach(
+                tasks -> tasks.getTaskAddressesList().forEach(address -> servers.put(address, tasks.getServersList())));
+        localTasks.forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
+                task.getSpec().getContainer().getDns().getNameserversList())));
+        return servers;
     }
 
     private static Map<String, Set<String>> stackHostnames(Collection<Route> routes) {

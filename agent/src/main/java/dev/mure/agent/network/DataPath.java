@@ -165,11 +165,19 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
                 .toList();
         VirtualIps virtualIps = VirtualIps.of(table);
         OverlayFirewall firewall = new OverlayFirewall(meshDevice, mesh, address, fallbackDnsAddress,
-                otherNodes.stream().map(node -> mesh.address(node.getNumber())).toList(), networks, bridges,
+                fallbackDnsNodes(table, otherNodes).stream().map(node -> mesh.address(node.getNumber())).toList(),
+                networks, bridges,
                 virtualIps, table.unconfined());
         return new DataPath(address, fallbackDnsAddress,
                 otherNodes.stream().map(node -> peer(node, mesh, networks)).toList(),
                 List.copyOf(routes), bridges, firewall.render(), virtualIps.targets(), Map.copyOf(rejected));
+    }
+
+    /** Returns the ready nodes, or all if none is: an agent that the managers do not hear may still respond. */
+    private static List<MeshNode> fallbackDnsNodes(NetworkTable table, List<MeshNode> otherNodes) {
+        Set<String> unready = table.unreadyNodeIds();
+        List<MeshNode> ready = otherNodes.stream().filter(node -> !unready.contains(node.getNodeId())).toList();
+        return ready.isEmpty() ? otherNodes : ready;
     }
 
     private static Peer peer(MeshNode node, AddressRange mesh, List<SubnetLayout> networks) {

@@ -93,8 +93,8 @@ final class KernelConfigurator {
     }
 
     /**
-     * Fast path that replaces only the nftables table, because task stops wait for route changes. Applies if only the
-     * targets of virtual IPs have changed and a full reconciliation ran recently; otherwise does nothing and returns
+     * Fast path that replaces only the nftables table, because task stops wait for route changes. Applies if the
+     * mesh is unchanged and a full reconciliation ran recently; otherwise does nothing and returns
      * empty.
      */
     Optional<Applied> updateVirtualIps(NetworkTable table, Duration maxAge) throws IOException, InterruptedException {

@@ -35,8 +35,12 @@ public record NetworkTable(Mesh mesh, List<Route> routes, Set<String> unconfined
         if (!mesh.getReportsReadiness()) {
             return List.of();
         }
-        Set<String> unready = routes.stream().map(Route::getUnreadyNodeId).collect(Collectors.toSet());
+        Set<String> unready = unreadyNodeIds();
         return mesh.getNodesList().stream().filter(node -> !unready.contains(node.getNodeId())).toList();
+    }
+
+    Set<String> unreadyNodeIds() {
+        return routes.stream().map(Route::getUnreadyNodeId).filter(id -> !id.isEmpty()).collect(Collectors.toSet());
     }
 
     /** Returns the node's mesh number; 0 if it has none. */
@@ -66,6 +70,7 @@ public record NetworkTable(Mesh mesh, List<Route> routes, Set<String> unconfined
     /** True if both tables result in the same network configuration. Most route changes affect only published ports. */
     boolean isEquivalentTo(NetworkTable other) {
         return mesh.equals(other.mesh) && unconfined.equals(other.unconfined)
+                && unreadyNodeIds().equals(other.unreadyNodeIds())
                 && VirtualIps.of(this).equals(VirtualIps.of(other));
     }
 }

@@ -71,7 +71,7 @@ public final class NodeNetworks implements AutoCloseable {
     private Optional<ReconcileLoop> monitorLoop = Optional.empty();
     private volatile Optional<Loops> loops = Optional.empty();
     private volatile Optional<NetworkTable> table = Optional.empty();
-    /** Newer than {@link #table} after changes that do not affect the kernel, such as a node's readiness. */
+    /** Newer than {@link #table} after changes that do not affect the kernel. */
     private volatile Optional<NetworkTable> received = Optional.empty();
     private volatile Optional<KernelConfigurator.Applied> applied = Optional.empty();
     private volatile CompletableFuture<Void> tableUpdated = new CompletableFuture<>();

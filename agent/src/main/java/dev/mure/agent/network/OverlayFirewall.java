@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param mesh the range of the nodes' mesh addresses
  * @param address this node's mesh address
  * @param fallbackDnsAddress the address that is translated to the name servers of other nodes
- * @param peerAddresses the mesh addresses of the other nodes
+ * @param peerAddresses the mesh addresses of those nodes
  * @param networks all networks of the cluster
  * @param bridges the networks in which this node has a range
  * @param unconfined as in {@link NetworkTable}
@@ -61,6 +61,9 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
      * <li>{@code source} prevents containers from spoofing addresses; packets from the {@link HairpinLink} have passed
      *     it before.
      * <li>{@code pre} and {@code out} DNAT packets from containers and from the node itself to tasks.
+     * <li>{@code answers} notes the containers to which the agent has just responded. After an error an engine tries
+     *     its second server at once, and that query stays here, because another node may be dead. After silence, as from
+     *     an agent that hangs, it waits for 4 s, so the note has expired.
      * <li>{@code guard} allows only traffic within one network, and marks the packets that Docker must not drop.
      *     Everything else, including published ports, is left to the user's own rules.
      * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop. It
@@ -76,8 +79,13 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
               iifname { "lo", $loop_device } accept
               ip saddr @nets iifname . ip saddr != @from drop
               ip saddr $mesh_range iifname . ip saddr != @from drop; }
+             set answered { type ipv4_addr; flags dynamic, timeout; timeout 2s; }
+             chain answers { type filter hook output priority filter;
+              ip saddr $own_address udp sport 53 update @answered { ip daddr }
+              ip saddr $own_address tcp sport 53 tcp flags & psh == psh update @answered { ip daddr }; }
              chain pre { type nat hook prerouting priority -110;
               ip saddr . ip daddr @same ip daddr vmap @services
+              ip daddr $second_server ip saddr @answered meta l4proto { tcp, udp } th dport 53 goto own_names
               ip saddr @nets ip daddr $second_server meta l4proto { tcp, udp } th dport 53 goto names
               ip saddr @attached ip daddr @gateways meta l4proto { tcp, udp } th dport 53 goto own_names
               ip saddr @attached ip daddr != @nets meta l4proto { tcp, udp } th dport 53 goto own_names; }

@@ -11,6 +11,7 @@ import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.ContainerEndpoint;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.RouteTarget;
+import dev.mure.v1.TaskNameServers;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,18 @@ class DnsTableTest {
     })
     void identifiesTheClientByItsAddress(String client, String name, String result) {
         assertThat(resolve(client, name)).isEqualTo(result);
+    }
+
+    @Test
+    void aTaskOnAnotherNodeKeepsItsNameServers() {
+        DnsTable remote = new TestNetworks().network("shop", "127.64.0.0/18", false)
+                .service(route("web", attachment("shop", "127.64.0.5")).addNameServers(
+                        TaskNameServers.newBuilder().addServers("192.0.2.53").addTaskAddresses("127.64.2.2")))
+                .build();
+
+        assertThat(resolve(remote, "127.64.2.2", "web")).isEqualTo("127.64.0.5");
+        assertThat(resolve(remote, "127.64.2.2", "example.com")).isEqualTo("elsewhere192.0.2.53");
+        assertThat(resolve(remote, "127.64.2.3", "example.com")).isEqualTo("elsewhere");
     }
 
     @Test

@@ -150,6 +150,18 @@ class DataPathTest {
     }
 
     @Test
+    void theFallbackDnsServerIsAReadyNodeIfThereIsOne() {
+        Route second = Route.newBuilder().setUnreadyNodeId("node2").build();
+        Route third = Route.newBuilder().setUnreadyNodeId("node3").build();
+
+        assertThat(dataPath(1, mesh(3), second).firewall()).contains("chain names { dnat to 10.127.240.3; }");
+        assertThat(dataPath(1, mesh(3), second).peers()).hasSize(2);
+        assertThat(dataPath(1, mesh(3), second, third).firewall()).isEqualTo(dataPath(1, mesh(3)).firewall());
+        assertThat(new NetworkTable(mesh(3), List.of()).isEquivalentTo(new NetworkTable(mesh(3), List.of(second))))
+                .isFalse();
+    }
+
+    @Test
     void rejectsASubnetThatIsInvalidOrOverlapsAHostRoute() throws IOException {
         Mesh mesh = mesh(1, network(SHOP, "10.64.0.0/18"), network(BACK, "none"));
         String lanRoutes = """

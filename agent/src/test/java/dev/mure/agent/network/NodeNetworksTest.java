@@ -299,13 +299,18 @@ class NodeNetworksTest {
     }
 
     @Test
-    void theFirstDnsServerIsLocalAndTheSecondRemote() throws Exception {
+    void theSecondDnsServerIsRemoteUnlessTheFirstHasJustResponded() throws Exception {
         List<String> servers = lan.host(1).networks().nameServers();
         assertThat(servers).containsExactly("10.127.240.1", "10.127.255.254");
-        assertThat(lan.host(1).request("shop1", servers.get(0), 53)).contains(lan.host(1).name() + " " + SHOP1);
-        assertThat(lan.host(1).request("shop1", servers.get(1), 53)).get().asString()
-                .doesNotStartWith(lan.host(1).name())
-                .endsWith(" " + SHOP1);
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            for (String server : servers) {
+                assertThat(lan.host(1).request("shop1", server, 53)).contains(lan.host(1).name() + " " + SHOP1);
+            }
+        });
+        await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(3))
+                .untilAsserted(() -> assertThat(lan.host(1).request("shop1", servers.get(1), 53)).get().asString()
+                        .doesNotStartWith(lan.host(1).name())
+                        .endsWith(" " + SHOP1));
         assertThat(lan.host(2).request("back2", servers.get(1), 53)).get().asString().endsWith(" " + BACK2);
     }
 

@@ -56,7 +56,8 @@ public final class ServiceRoutes {
                 // Until the cutover of an import, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.awaitsCutover(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllDomains(ServiceDomain.servedBy(state, service))
-                .addAllNetworks(networks);
+                .addAllNetworks(networks)
+                .addAllNameServers(NameServerRoutes.of(state, service));
         TaskTargets targets = new TaskTargets(state, service);
         Function<Task, String> hostnames = hostnames(state, service);
         boolean hasLiveTasks = false;

@@ -61,7 +61,8 @@ final class DnsResolver {
                         .forward(loop, service, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers),
                                 query)
                         .thenAccept(response -> reply
-                                .accept(response.map(DnsRequest::markFinal).orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
+                                .accept(response.map(DnsRequest::markFinal)
+                                        .orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
             }
             case DnsResult.Drop _ -> {
                 // Deliberately no response.

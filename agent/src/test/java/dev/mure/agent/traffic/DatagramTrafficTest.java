@@ -206,6 +206,26 @@ class DatagramTrafficTest {
     }
 
     @Test
+    void aBurstSurvivesTheOpeningOfATunnel() throws Exception {
+        publish(route(port, local.addTask("a", server("a").address())));
+        try (DatagramSocket task = new DatagramSocket(0, LOOPBACK); DatagramSocket client = new DatagramSocket()) {
+            task.setSoTimeout(TIMEOUT_MILLIS);
+            local.applyRoute(route(port, remote.addTask("b", (InetSocketAddress) task.getLocalSocketAddress()))).join();
+            client.connect(LOOPBACK, port.getPublishedPort());
+
+            for (byte i = 0; i < 40; i++) {
+                client.send(new DatagramPacket(new byte[]{i}, 1));
+            }
+
+            for (byte i = 0; i < 40; i++) {
+                DatagramPacket packet = new DatagramPacket(new byte[1], 1);
+                task.receive(packet);
+                assertThat(packet.getData()).containsExactly(i);
+            }
+        }
+    }
+
+    @Test
     void tcpAndUdpPortsWithTheSameNumberAreIndependent() throws Exception {
         IngressPort tcp = port.toBuilder().setProtocol(PortConfig.Protocol.TCP).build();
         TestServer web = closeLater(TestServer.named("web"));

@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.datagrams;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.WriteBufferWaterMark;
 
 /**
  * A datagram of a UDP flow, as tunnelled between agents.
@@ -13,6 +14,14 @@ public record Datagram(int flow, ByteBuf content) {
     /** The size of the frame header (the flow id) that precedes the payload. */
     static final int HEADER_BYTES = Integer.BYTES;
     static final int MAX_BYTES = 0xFFFF;
+    /** Holds the bursts that flows have buffered while the tunnel opened, which a new connection cannot send at once. */
+    private static final WriteBufferWaterMark TUNNEL_QUEUE = new WriteBufferWaterMark(960 << 10, 1 << 20);
+
+    /** Makes a tunnel connection carry datagrams from now on. */
+    public static void prepareTunnel(Channel channel) {
+        channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
+        channel.config().setWriteBufferWaterMark(TUNNEL_QUEUE);
+    }
 
     static boolean isValidLength(int frameBytes) {
         return frameBytes >= HEADER_BYTES && frameBytes <= HEADER_BYTES + MAX_BYTES;

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.Consumer;
 
 /**
  * The datagrams exchanged between one client and one task. Datagrams that arrive before the task is connected are
@@ -13,7 +14,8 @@ import java.util.Queue;
  */
 public final class UdpFlow implements FlowEndpoint {
 
-    private static final int MAX_PENDING_DATAGRAMS = 8;
+    /** The memory that a buffered datagram takes besides its payload, which may be empty. */
+    private static final int DATAGRAM_OVERHEAD_BYTES = 128;
     /** The resolution with which the time of the last activity is recorded. */
     private static final Duration ACTIVITY_RESOLUTION = Duration.ofSeconds(1);
 
@@ -22,6 +24,7 @@ public final class UdpFlow implements FlowEndpoint {
     private final FlowEndpoint client;
     private final Runnable onRejected;
     private final Queue<ByteBuf> pending = new ArrayDeque<>();
+    private int pendingBytes;
     private Optional<FlowEndpoint> task = Optional.empty();
     private long lastActiveNanos;
     private boolean closed;
@@ -45,9 +48,14 @@ public final class UdpFlow implements FlowEndpoint {
             return;
         }
         task = Optional.of(endpoint);
+        drainPending(endpoint::send);
+    }
+
+    private void drainPending(Consumer<ByteBuf> consumer) {
+        limiter.release(pendingBytes);
+        pendingBytes = 0;
         for (ByteBuf datagram = pending.poll(); datagram != null; datagram = pending.poll()) {
-            limiter.release(datagram.readableBytes());
-            endpoint.send(datagram);
+            consumer.accept(datagram);
         }
     }
 
@@ -58,7 +66,9 @@ public final class UdpFlow implements FlowEndpoint {
             task.get().send(datagram);
             return;
         }
-        if (!closed && pending.size() < MAX_PENDING_DATAGRAMS && limiter.tryReserve(datagram.readableBytes())) {
+        int bytes = datagram.readableBytes() + DATAGRAM_OVERHEAD_BYTES;
+        if (!closed && limiter.tryReserve(pendingBytes, bytes)) {
+            pendingBytes += bytes;
             pending.add(datagram.copy()); // The receive buffer is sized for the largest datagram.
         }
         datagram.release();
@@ -100,10 +110,7 @@ public final class UdpFlow implements FlowEndpoint {
         }
         closed = true;
         limiter.remove(this);
-        for (ByteBuf datagram = pending.poll(); datagram != null; datagram = pending.poll()) {
-            limiter.release(datagram.readableBytes());
-            datagram.release();
-        }
+        drainPending(ByteBuf::release);
         task.ifPresent(FlowEndpoint::onPeerClosed);
         client.onPeerClosed();
     }

@@ -4,7 +4,6 @@ import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.Datagram;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.datagrams.RemoteFlowEndpoint;
-import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -31,7 +30,7 @@ final class DatagramTunnel extends ChannelInboundHandlerAdapter {
     /** Takes over a connection on which the other agent has accepted a datagram request. */
     static DatagramTunnel attach(Channel channel) {
         DatagramTunnel tunnel = new DatagramTunnel(channel);
-        channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
+        Datagram.prepareTunnel(channel);
         channel.pipeline().addLast(tunnel);
         channel.config().setAutoRead(true);
         return tunnel;

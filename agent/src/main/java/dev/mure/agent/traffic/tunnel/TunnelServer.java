@@ -7,6 +7,7 @@ import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.TcpRelay;
 import dev.mure.agent.traffic.connections.TunnelNotice;
+import dev.mure.agent.traffic.datagrams.Datagram;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
@@ -243,7 +244,7 @@ public final class TunnelServer {
                 return;
             }
             String node = TunnelTls.peerNodeId(channel);
-            channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
+            Datagram.prepareTunnel(channel);
             channel.pipeline().replace(this, null, new DatagramTunnelHandler(channel, localDialer, request.getTaskId(),
                     request.getDatagramPort(), flowLimiter, () -> isRemoved.test(node)));
             var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());

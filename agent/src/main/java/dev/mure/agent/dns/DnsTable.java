@@ -9,7 +9,9 @@ import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,10 +46,25 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * A task or a standalone container that sends queries.
      *
      * @param service empty if the caller is no known task
+     * @param task the default instance if the caller is no known task
      * @param stack empty if the caller belongs to no stack
      * @param localGateway true if the caller has external connectivity through a network that is not the cluster's
      */
-    record Caller(List<NetworkZone> networks, String service, String stack, boolean localGateway) {
+    record Caller(List<NetworkZone> networks, String service, RouteTarget task, String stack, boolean localGateway) {
+
+        static Caller ofContainer(List<NetworkZone> networks, boolean localGateway) {
+            return new Caller(networks, "", RouteTarget.getDefaultInstance(), "", localGateway);
+        }
+
+        static Caller ofTask(List<NetworkZone> allNetworks, Route route, RouteTarget task) {
+            List<NetworkZone> visible = allNetworks.stream().filter(network -> task.getAddressesList().stream()
+                    .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
+            return new Caller(visible, route.getServiceName(), task, route.getStack(), false);
+        }
+
+        boolean hasAddress(String address) {
+            return task.getAddressesList().stream().map(NetworkAddress::getAddress).anyMatch(address::equals);
+        }
 
         /** True if the caller may reach nothing outside its networks. */
         boolean isConfined() {
@@ -60,7 +77,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     /**
      * Builds the table from the routes that the managers sent.
      *
-     * @param localTasks this node's tasks that have addresses; a stopping task is in no route but still sends queries
+     * @param localTasks this node's tasks that have addresses; they send queries also while no route has them
      */
     public static DnsTable of(Mesh mesh, Collection<Route> routes, Collection<Assignment> localTasks) {
         List<NetworkZone> networks = mesh.getNetworksList().stream()
@@ -68,11 +85,9 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 .flatMap(network -> NetworkZone.of(network, routes).stream())
                 .toList();
         Map<String, Caller> callers = new HashMap<>();
-        BiConsumer<List<NetworkAddress>, Route> addCaller = (addresses, route) -> {
-            List<NetworkZone> visible = networks.stream().filter(network -> addresses.stream()
-                    .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            addresses.forEach(address -> callers.put(address.getAddress(),
-                    new Caller(visible, route.getServiceName(), route.getStack(), false)));
+        BiConsumer<RouteTarget, Route> addCaller = (task, route) -> {
+            Caller caller = Caller.ofTask(networks, route, task);
+            task.getAddressesList().forEach(address -> callers.put(address.getAddress(), caller));
         };
         Map<String, Route> routeByServiceId = new HashMap<>();
         Set<String> stackServices = new HashSet<>();
@@ -82,11 +97,10 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                     .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
             container.getEndpointsList().forEach(
                     endpoint -> callers.put(endpoint.getAddress(),
-                            new Caller(visible, "", "", container.getLocalGateway())));
+                            Caller.ofContainer(visible, container.getLocalGateway())));
         }
         for (Route route : routes) {
-            Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
-                    .forEach(task -> addCaller.accept(task.getAddressesList(), route));
+            NameClaim.allTasksOf(route).forEach(task -> addCaller.accept(task, route));
             if (!route.getServiceId().isEmpty()) {
                 routeByServiceId.put(route.getServiceId(), route);
             }
@@ -94,7 +108,9 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
             }
         }
-        localTasks.forEach(task -> addCaller.accept(task.getAddressesList(),
+        localTasks.forEach(task -> addCaller.accept(
+                RouteTarget.newBuilder().setTaskId(task.getTaskId()).setSlot(task.getSlot())
+                        .addAllAddresses(task.getAddressesList()).build(),
                 routeByServiceId.getOrDefault(task.getServiceId(), Route.getDefaultInstance())));
         return new DnsTable(networks, callers, stackServices, stackHostnames(routes), servers(routes, localTasks),
                 AddressRange.parse(mesh.getSubnet()));
@@ -114,8 +130,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
         for (Route route : routes) {
             if (!route.getStack().isEmpty()) {
                 Set<String> names = byStack.computeIfAbsent(route.getStack(), _ -> new HashSet<>());
-                Stream.of(route.getTargetsList(), route.getStartingList(), route.getDisconnectedList())
-                        .flatMap(List::stream).forEach(task -> names.add(task.getHostname()));
+                Stream.concat(NameClaim.allTasksOf(route), route.getDisconnectedList().stream())
+                        .forEach(task -> names.add(task.getHostname()));
             }
         }
         return byStack;
@@ -169,10 +185,21 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 members = sameStack;
             }
         }
-        List<String> addresses = members.stream().flatMap(member -> member.addresses(query)).distinct().toList();
+        List<String> own = ownAddresses(caller, query, members);
+        List<String> addresses = own.isEmpty()
+                ? members.stream().flatMap(member -> member.addresses(query)).distinct().toList()
+                : own;
         return addresses.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT
                 ? Optional.empty()
                 : Optional.of(addresses);
+    }
+
+    /** Returns the caller's address if it asks for its own slot: a member that binds to its name must get itself. */
+    private static List<String> ownAddresses(Caller caller, ServiceDnsName query, List<Member> members) {
+        return query.kind() == ServiceDnsName.Kind.SLOT && query.matches(caller.task)
+                ? members.stream().filter(member -> member.route().getServiceName().equals(caller.service))
+                        .flatMap(member -> member.addresses(List.of(caller.task))).distinct().toList()
+                : List.of();
     }
 
     private boolean isServiceOfStack(Caller caller, String name) {
@@ -180,8 +207,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /**
-     * Returns the ready tasks with a host name, or else the starting ones. A name that the caller's stack uses never
-     * leads to another stack.
+     * Returns the caller if it has the host name, or else the tasks with the strongest claim to it. A name that the
+     * caller's stack uses never leads to another stack.
      */
     private Optional<List<String>> resolveHostname(Caller caller, String name) {
         boolean ownStackOnly =
@@ -190,8 +217,11 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             List<NamedTask> tasks = network.tasksNamed(name).stream()
                     .filter(task -> !ownStackOnly || task.stack().equals(caller.stack)).toList();
             if (!tasks.isEmpty()) {
-                List<NamedTask> ready = tasks.stream().filter(NamedTask::ready).toList();
-                return Optional.of((ready.isEmpty() ? tasks : ready).stream().map(NamedTask::address).toList());
+                List<String> own = tasks.stream().map(NamedTask::address).filter(caller::hasAddress).toList();
+                NameClaim strongest = Collections.min(tasks, Comparator.comparing(NamedTask::claim)).claim();
+                return Optional.of(own.isEmpty()
+                        ? tasks.stream().filter(task -> task.claim() == strongest).map(NamedTask::address).toList()
+                        : own);
             }
         }
         return Optional.empty();
@@ -218,16 +248,16 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /**
-     * Identifies the client. A standalone container that has just started, or a task that is stopping on another node,
-     * is matched by its subnet alone.
+     * Identifies the client. A standalone container that has just started, or a removed service's task on another
+     * node, is matched by its subnet alone.
      */
     private Caller caller(String clientAddress) {
         Caller known = callers.get(clientAddress);
         return known != null
                 ? known
-                : new Caller(AddressRange.parse(clientAddress).stream()
+                : Caller.ofContainer(AddressRange.parse(clientAddress).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
-                        .toList(), "", "", false);
+                        .toList(), false);
     }
 
     /** True if the address is in the mesh or in one of the cluster's networks. */

@@ -35,7 +35,7 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
     private static final Pattern HOST_NAME = Pattern.compile("(?=.{1,253}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
 
     /** A task with a host name, and its address in this network. */
-    record NamedTask(String stack, String address, boolean ready) {}
+    record NamedTask(String stack, String address, NameClaim claim) {}
 
     /** A service in this network. */
     record Member(Route route, RouteNetwork network) {
@@ -46,16 +46,13 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
                         ? addresses(route.getTargetsList())
                         : Stream.of(network.getVirtualIp());
                 case TASKS -> addresses(route.getTargetsList());
-                case SLOT -> {
-                    List<RouteTarget> ready = route.getTargetsList().stream().filter(query::matches).toList();
-                    yield addresses(ready.isEmpty()
-                            ? route.getStartingList().stream().filter(query::matches).toList()
-                            : ready);
-                }
+                case SLOT -> addresses(Stream.of(NameClaim.values())
+                        .map(claim -> claim.tasksOf(route).stream().filter(query::matches).toList())
+                        .filter(tasks -> !tasks.isEmpty()).findFirst().orElse(List.of()));
             };
         }
 
-        private Stream<String> addresses(List<RouteTarget> tasks) {
+        Stream<String> addresses(List<RouteTarget> tasks) {
             return tasks.stream().flatMap(task -> task.getAddressesList().stream())
                     .filter(address -> address.getNetworkId().equals(network.getNetworkId()))
                     .map(NetworkAddress::getAddress);
@@ -100,11 +97,12 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
 
     private void add(Member member) {
         String service = member.route.getServiceName();
-        Stream.concat(member.route.getStartingList().stream(), member.route.getTargetsList().stream())
+        NameClaim.allTasksOf(member.route)
                 .forEach(task -> member.addresses(List.of(task)).forEach(
                         address -> hosts.put(address, service + "." + task.getSlot() + "." + task.getTaskId())));
-        addHostnames(member, member.route.getTargetsList(), true);
-        addHostnames(member, member.route.getStartingList(), false);
+        for (NameClaim claim : NameClaim.values()) {
+            addHostnames(member, claim);
+        }
         if (!member.network.getVirtualIp().isEmpty()) {
             hosts.put(member.network.getVirtualIp(), service);
         }
@@ -113,12 +111,12 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
                 .forEach(name -> services.computeIfAbsent(name, _ -> new ArrayList<>()).add(member));
     }
 
-    private void addHostnames(Member member, List<RouteTarget> targets, boolean ready) {
-        for (RouteTarget task : targets) {
+    private void addHostnames(Member member, NameClaim claim) {
+        for (RouteTarget task : claim.tasksOf(member.route)) {
             if (!task.getHostname().isEmpty()) {
                 member.addresses(List.of(task))
                         .forEach(address -> tasks.computeIfAbsent(task.getHostname(), _ -> new ArrayList<>())
-                                .add(new NamedTask(member.route.getStack(), address, ready)));
+                                .add(new NamedTask(member.route.getStack(), address, claim)));
             }
         }
     }

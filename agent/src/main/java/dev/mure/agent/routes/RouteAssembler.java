@@ -57,9 +57,10 @@ public final class RouteAssembler {
             return route;
         }
         Route previous = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance());
-        return route.toBuilder().clearTargetChanges().clearStartingChanges()
+        return route.toBuilder().clearTargetChanges().clearStartingChanges().clearWithdrawnChanges()
                 .addAllTargets(applyChanges(previous.getTargetsList(), route.getTargetChanges()))
                 .addAllStarting(applyChanges(previous.getStartingList(), route.getStartingChanges()))
+                .addAllWithdrawn(applyChanges(previous.getWithdrawnList(), route.getWithdrawnChanges()))
                 .build();
     }
 

@@ -178,7 +178,7 @@ class DnsTableTest {
                         .addTargets(task(1, address("edge", "127.64.2.5"))))
                 .service(route("test_cache", attachment("edge", "127.64.0.3", "cache")).setStack("test"))
                 .service(route("test_mail", attachment("edge", "127.64.0.4", "mail")).setStack("test"))
-                .localTaskOf("prod_app", address("edge", "127.64.1.2"), address("prod_default", "127.65.1.2"))
+                .localTaskOf("prod_app", 1, address("edge", "127.64.1.2"), address("prod_default", "127.65.1.2"))
                 .build();
 
         assertThat(resolve(stacks, client, name)).isEqualTo(result);
@@ -204,6 +204,51 @@ class DnsTableTest {
                 .build();
 
         assertThat(resolve(members, IN_SHOP, name)).isEqualTo(result);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // The ready task comes first, then the withdrawn one, then the starting one.
+        "127.64.9.9, db.1,        127.64.1.2",
+        "127.64.9.9, db1,         127.64.1.2",
+        "127.64.9.9, db.2,        127.64.2.1",
+        "127.64.9.9, db2,         127.64.2.1",
+        "127.64.9.9, db.3,        127.64.3.1",
+        "127.64.9.9, db3,         127.64.3.1",
+        "127.64.9.9, db.1.old1,   127.64.1.1",
+        "127.64.9.9, 1.2.64.127.in-addr.arpa, is shop_db.2.old2",
+        // A withdrawn task gets no traffic.
+        "127.64.9.9, db,          127.64.1.2",
+        "127.64.2.1, tasks.db,    127.64.1.2",
+        // A task resolves its own names to itself, and those of others as everybody does.
+        "127.64.1.1, db.1,        127.64.1.1",
+        "127.64.1.1, db1,         127.64.1.1",
+        "127.64.2.2, shop_db.2,   127.64.2.2",
+        "127.64.2.2, db2,         127.64.2.2",
+        "127.64.2.2, db.2.old2,   127.64.2.1",
+        "127.64.2.2, db.1,        127.64.1.2",
+        // So does a task that no route has yet.
+        "127.64.3.2, db.3,        127.64.3.2",
+        // The same slot of another service is not its own.
+        "127.64.1.1, web.1,       127.64.5.1",
+    })
+    void aMemberKeepsItsNamesUntilItHasStopped(String client, String name, String result) {
+        DnsTable members = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .service(route("shop_db", attachment("shop", "", "db"))
+                        .addWithdrawn(member("old", 1, "127.64.1.1")).addTargets(member("new", 1, "127.64.1.2"))
+                        .addWithdrawn(member("old", 2, "127.64.2.1")).addStarting(member("new", 2, "127.64.2.2"))
+                        .addWithdrawn(member("old", 3, "127.64.3.1")))
+                .service(route("web", attachment("shop", "")).addTargets(task(1, address("shop", "127.64.5.1"))))
+                .localTaskOf("shop_db", 3, address("shop", "127.64.3.2"))
+                .build();
+
+        assertThat(resolve(members, client, name)).isEqualTo(result);
+    }
+
+    private static RouteTarget member(String generation, int slot, String address) {
+        return task(slot, address("shop", address)).toBuilder().setTaskId(generation + slot).setHostname("db" + slot)
+                .build();
     }
 
     private static AttachedContainer.Builder container(String name, String network, String address, String... aliases) {

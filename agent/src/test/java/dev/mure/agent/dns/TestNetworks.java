@@ -50,8 +50,8 @@ final class TestNetworks {
         return this;
     }
 
-    TestNetworks localTaskOf(String service, NetworkAddress... addresses) {
-        localTasks.add(Assignment.newBuilder().setServiceId(service).addAllAddresses(List.of(addresses)).build());
+    TestNetworks localTaskOf(String service, int slot, NetworkAddress... addresses) {
+        localTasks.add(Assignment.newBuilder().setServiceId(service).setSlot(slot).addAllAddresses(List.of(addresses)).build());
         return this;
     }
 

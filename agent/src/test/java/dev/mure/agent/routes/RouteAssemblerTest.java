@@ -97,6 +97,19 @@ class RouteAssemblerTest {
     }
 
     @Test
+    void keepsWithdrawnTasksUntilTheyAreRemoved() {
+        assembler.accept(Routes.newBuilder().setComplete(true)
+                .addChanged(route("a", 80).addWithdrawn(target(1, "")).addWithdrawn(target(2, ""))).build());
+        assembler.accept(Routes.newBuilder().addChanged(route("a", 80)
+                .setTargetChanges(TargetChanges.getDefaultInstance())
+                .setWithdrawnChanges(TargetChanges.newBuilder().addRemovedTaskIds("t1").addAdded(target(3, ""))))
+                .build());
+
+        assertThat(published.get().services().values())
+                .containsExactly(route("a", 80).addWithdrawn(target(2, "")).addWithdrawn(target(3, "")).build());
+    }
+
+    @Test
     void keepsStartingTasksUntilTheyAreRemoved() {
         assembler.accept(Routes.newBuilder().setComplete(true)
                 .addChanged(route("a", 80).addStarting(target(1, "")).addStarting(target(2, ""))).build());

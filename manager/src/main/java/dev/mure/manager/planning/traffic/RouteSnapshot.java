@@ -208,10 +208,13 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
         if (before == null) {
             return updated;
         }
-        Route.Builder encoded = updated.toBuilder().clearTargets().clearStarting()
+        Route.Builder encoded = updated.toBuilder().clearTargets().clearStarting().clearWithdrawn()
                 .setTargetChanges(diffTargets(before.getTargetsList(), updated.getTargetsList()));
         if (before.getStartingCount() > 0 || updated.getStartingCount() > 0) {
             encoded.setStartingChanges(diffTargets(before.getStartingList(), updated.getStartingList()));
+        }
+        if (before.getWithdrawnCount() > 0 || updated.getWithdrawnCount() > 0) {
+            encoded.setWithdrawnChanges(diffTargets(before.getWithdrawnList(), updated.getWithdrawnList()));
         }
         return encoded.build();
     }

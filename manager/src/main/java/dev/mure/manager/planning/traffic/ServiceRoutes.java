@@ -73,8 +73,9 @@ public final class ServiceRoutes {
                 if (isServing) {
                     route.addTargets(target(service, task, node.get(), targets).setHostname(hostname));
                 } else if (isStarting(task)) {
-                    route.addStarting(RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
-                            .addAllAddresses(task.getAddressesList()).setHostname(hostname));
+                    route.addStarting(identity(task).setHostname(hostname));
+                } else if (isWithdrawn(task)) {
+                    route.addWithdrawn(identity(task).setHostname(hostname));
                 }
             } else if (isServing && node.get().getState() == NodeState.NODE_STATE_DOWN) {
                 route.addDisconnected(
@@ -126,11 +127,19 @@ public final class ServiceRoutes {
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
     }
 
+    /** True if a task that neither serves nor starts still has a process, which its peers must be able to reach. */
+    private static boolean isWithdrawn(Task task) {
+        return task.getAddressesCount() > 0 && !TaskStates.isTerminal(task)
+                && !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+    }
+
+    private static RouteTarget.Builder identity(Task task) {
+        return RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
+                .addAllAddresses(task.getAddressesList());
+    }
+
     private static RouteTarget.Builder target(Service service, Task task, Node node, TaskTargets targets) {
-        return RouteTarget.newBuilder()
-                .setTaskId(task.getId())
-                .setSlot(task.getSlot())
-                .addAllAddresses(task.getAddressesList())
+        return identity(task)
                 .setNodeId(node.getId())
                 .setRevision(service.getEndpoint().getDomainsCount() > 0 ? task.getRevision() : 0)
                 .addAllTargetPorts(targets.differing(task))

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Node;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the host names in the route of a service with one task, which runs on the first of two nodes. */
 class HostnameRoutesTest {
@@ -38,6 +42,47 @@ class HostnameRoutesTest {
     @Test
     void sendsTheNameOfAStartingTask() {
         assertThat(route(start("hang", "db")).getStartingList()).map(RouteTarget::getHostname).containsExactly("db");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"update", "drain", "scale"})
+    void aStoppingTaskKeepsItsNameUntilItHasStopped(String cause) {
+        start("busy", "db");
+        Task old = web.newest(1);
+        switch (cause) {
+            case "update" -> web.update("v2");
+            case "drain" -> web.joinMesh("n2").availability("n1", Node.Availability.DRAIN);
+            default -> web.scale(0);
+        }
+
+        Route stopping = currentRoute(web.settle());
+        assertThat(stopping.getTargetsList()).isEmpty();
+        assertThat(stopping.getWithdrawnList()).containsExactly(RouteTarget.newBuilder().setTaskId(old.getId())
+                .setSlot(1).addAllAddresses(old.getAddressesList()).setHostname("db").build());
+
+        assertThat(currentRoute(web.observe(old, TaskState.TASK_STATE_SHUTDOWN)).getWithdrawnList()).isEmpty();
+    }
+
+    @Test
+    void aStoppingTaskLosesItsNameWithItsNode() {
+        start("busy", "db");
+        assertThat(currentRoute(web.update("v2").settle()).getWithdrawnList()).hasSize(1);
+
+        assertThat(currentRoute(web.nodeDown("n1")).getWithdrawnList()).isEmpty();
+    }
+
+    @Test
+    void aTaskThatNeverStartedHasNoNameOnceItIsToStop() {
+        start("busy", "db");
+        web.update("v2").settle().scale(0);
+
+        assertThat(currentRoute(web).getWithdrawnList()).map(RouteTarget::getTaskId)
+                .containsExactly(web.oldest(1).getId());
+        assertThat(currentRoute(web).getStartingList()).isEmpty();
+    }
+
+    private static Route currentRoute(Scenario scenario) {
+        return ServiceRoutes.of(scenario.state(), scenario.service().getId()).orElseThrow();
     }
 
     @Test

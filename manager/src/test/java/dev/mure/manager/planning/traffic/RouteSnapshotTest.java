@@ -66,6 +66,18 @@ class RouteSnapshotTest {
     }
 
     @Test
+    void withdrawnTasksAreSentAsDeltas() {
+        RouteSnapshot before = snapshot(route("web", 1, 1).addWithdrawn(target(2, "")).addWithdrawn(target(3, "")));
+        RouteSnapshot after = snapshot(route("web", 1, 1).addWithdrawn(target(3, "")).addWithdrawn(target(4, "")));
+
+        Route sent = after.diffFrom(before, 7, true).getFirst().getChanged(0);
+
+        assertThat(sent.getWithdrawnList()).isEmpty();
+        assertThat(sent.getWithdrawnChanges()).isEqualTo(TargetChanges.newBuilder()
+                .addRemovedTaskIds(target(2, "").getTaskId()).addAdded(target(4, "")).build());
+    }
+
+    @Test
     void startingTasksAreSentAsDeltasToo() {
         RouteSnapshot before = snapshot(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
         RouteSnapshot after = snapshot(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));

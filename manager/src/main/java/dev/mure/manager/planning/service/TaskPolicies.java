@@ -7,8 +7,8 @@ import dev.mure.v1.TaskSpec;
 import java.util.List;
 
 /**
- * Handles the fields of a task spec that do not affect the container: the restart policy and the stop grace period. A
- * change to them applies immediately to running tasks, so it replaces no task and creates no revision, although every
+ * Handles the fields of a task spec that do not affect the container: the restart policy, the stop grace period, the
+ * stop hooks, the primary command and the action on unhealthy tasks. A change to them applies immediately to running tasks, so it replaces no task and creates no revision, although every
  * revision stores them.
  */
 public final class TaskPolicies {
@@ -22,7 +22,11 @@ public final class TaskPolicies {
 
     /** Returns the task spec with the policies of another. */
     public static TaskSpec withPolicies(TaskSpec task, TaskSpec policies) {
-        TaskSpec.Builder changed = task.toBuilder().setRestart(policies.getRestart());
+        TaskSpec.Builder changed = task.toBuilder()
+                .setRestart(policies.getRestart())
+                .clearPreStop().addAllPreStop(policies.getPreStopList())
+                .clearPrimaryCommand().addAllPrimaryCommand(policies.getPrimaryCommandList())
+                .setUnhealthyActionValue(policies.getUnhealthyActionValue());
         changed.getContainerBuilder().setStopGracePeriod(policies.getContainer().getStopGracePeriod());
         return changed.build();
     }
@@ -41,6 +45,9 @@ public final class TaskPolicies {
     /** True if a task spec has the same policies as another. */
     public static boolean hasPolicies(TaskSpec task, TaskSpec policies) {
         return task.getRestart().equals(policies.getRestart())
+                && task.getPreStopList().equals(policies.getPreStopList())
+                && task.getPrimaryCommandList().equals(policies.getPrimaryCommandList())
+                && task.getUnhealthyActionValue() == policies.getUnhealthyActionValue()
                 && task.getContainer().getStopGracePeriod().equals(policies.getContainer().getStopGracePeriod());
     }
 }

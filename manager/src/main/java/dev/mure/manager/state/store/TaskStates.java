@@ -48,6 +48,16 @@ public final class TaskStates {
         return isRunning(task) && task.getStatus().getContainer().getProvisionalHealth() == ProvisionalHealth.FAILING;
     }
 
+    /** True if the task runs, and its service's primary command succeeds in it. */
+    public static boolean isPrimary(Task task) {
+        return isRunning(task) && task.getStatus().getContainer().getPrimary();
+    }
+
+    /** True if the task is unhealthy, and keeps running because its service says so. */
+    public static boolean isKeptUnhealthy(Task task) {
+        return isRunning(task) && task.getStatus().getContainer().getUnhealthy();
+    }
+
     /** True if the task's program may have written. Older agents indicate that only by an exit code. */
     public static boolean hasStarted(Task task) {
         TaskStatus status = task.getStatus();

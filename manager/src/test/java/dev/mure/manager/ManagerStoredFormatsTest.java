@@ -30,6 +30,7 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
 import dev.mure.spec.AddressPool;
+import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.CredentialFile;
@@ -82,6 +83,7 @@ import dev.mure.v1.Stack;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.VolumeBackups;
@@ -593,6 +595,17 @@ class ManagerStoredFormatsTest {
     void readsAChainThatDropsOutboundTraffic() throws Exception {
         try (InputStream in = resource("outbound.chain")) {
             assertThat(HostCondition.DroppingChain.parseFrom(in).getOutbound()).isTrue();
+        }
+    }
+
+    @Test
+    void readsAStopHookAndItsFailure() throws Exception {
+        try (InputStream spec = resource("pre-stop.spec"); InputStream failed = resource("failed-hook.container")) {
+            assertThat(TaskSpec.parseFrom(spec).getPreStopList()).map(LifecycleHooks::format)
+                    .containsExactly("flush --all (user root, privileged, dir /data, env A=1)");
+            assertThat(ContainerStatus.parseFrom(failed)).matches(ContainerStatus::getHooksBegun)
+                    .returns("pre_stop hook 2: exit code 3: no replica",
+                            container -> LifecycleHooks.describe(container.getFailedHook()));
         }
     }
 

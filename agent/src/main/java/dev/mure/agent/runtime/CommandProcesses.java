@@ -37,6 +37,11 @@ public final class CommandProcesses {
         return new CommandProcesses(nodeId + '.');
     }
 
+    /** Selects the processes of a task's stop hook. They are not among {@link #ofNode}, and so outlive their agent. */
+    public static CommandProcesses ofHook(String taskId, int number) {
+        return new CommandProcesses("pre-stop." + taskId + '.' + number + '.');
+    }
+
     /** Returns the {@code KEY=value} entry for the command's environment. */
     public String variable() {
         return VARIABLE + '=' + id;
@@ -54,8 +59,18 @@ public final class CommandProcesses {
         remaining.forEach(ProcessHandle::destroyForcibly);
     }
 
+    /** Kills the processes at once. */
+    public void kill() throws InterruptedException {
+        List<ProcessHandle> running = findRunning();
+        for (ProcessHandle process : running) {
+            if (process.parent().filter(running::contains).isEmpty()) {
+                ProcessTrees.kill(process);
+            }
+        }
+    }
+
     /** Returns the number of running processes. */
-    int count() {
+    public int count() {
         return findRunning().size();
     }
 

@@ -19,6 +19,12 @@ public interface TaskAccess {
         void accept(LogLines lines) throws IOException, InterruptedException;
     }
 
+    /** A command that has not begun. */
+    @FunctionalInterface
+    interface PreparedCommand {
+        RunningCommand start() throws ContainerRuntimeException, InterruptedException;
+    }
+
     /**
      * Reads a log; in follow mode, until the container has exited. In a search from the start, the caught-up marker also
      * tells whether earlier lines may have been rotated away.
@@ -29,7 +35,17 @@ public interface TaskAccess {
     /** Returns the header for a container's log, from what the container itself records; empty if that is too little. */
     Optional<SavedLog> identifyLog(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
-    /** Starts a command in a running container. */
-    RunningCommand exec(ContainerRef container, TaskCommand command)
+    /**
+     * Does all that can precede the start of a command in a running container, and may be repeated.
+     *
+     * @param privileged true if the command gets all capabilities. Not part of the command, which clients send
+     */
+    PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged)
             throws ContainerRuntimeException, InterruptedException;
+
+    /** Starts a command in a running container. */
+    default RunningCommand exec(ContainerRef container, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
+        return prepare(container, command, false).start();
+    }
 }

@@ -3,13 +3,12 @@ package dev.mure.agent.task;
 import java.time.Duration;
 
 /**
- * The progress of a container's stop.
+ * The progress of a container's stop, from its signal on.
  *
- * @param pid identifies the run, because a container can be restarted externally
  * @param signalNanos the start of the grace period, by {@link System#nanoTime}
  * @param expiredGrace the grace period after which the container was killed; zero in other phases
  */
-record StopRecord(long pid, Phase phase, long signalNanos, Duration expiredGrace) {
+record StopRecord(long pid, Phase phase, long signalNanos, Duration expiredGrace) implements StopProgress {
 
     /** The names are stored. */
     enum Phase {

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link StopRecord} of each task for the next agent. A record is the name of an empty file, so it changes
+ * Keeps the {@link StopProgress} of each task for the next agent. A record is the name of an empty file, so it changes
  * atomically and needs no free block. Nothing is synced, because containers do not outlive the kernel. If the disk
  * fails, the records remain in memory. Thread-safe for different tasks.
  */
@@ -28,13 +28,14 @@ public final class StopRecords {
     private static final Logger log = LoggerFactory.getLogger(StopRecords.class);
 
     private static final Pattern NAME = Pattern.compile("(?<task>[\\w-]+)\\.(?<pid>[0-9]{1,10})"
-            + "\\.(?<phase>SENDING|DROPPED|SENT|KILLED)\\.(?<uptime>[0-9]{1,12})\\.(?<grace>[0-9]{1,12})");
+            + "\\.(?:(?<phase>SENDING|DROPPED|SENT|KILLED)|(?<hookPhase>BEGUN|ENDED|FAILED)-(?<hook>[0-9]{1,9}))"
+            + "\\.(?<uptime>[0-9]{1,12})\\.(?<grace>[0-9]{1,12})");
     /** Bounds the delay of a stop on a disk that is not yet known to hang. */
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(2);
 
     private final Optional<Path> directory;
     private final DiskMonitor disks;
-    private final Map<String, StopRecord> records = new ConcurrentHashMap<>();
+    private final Map<String, StopProgress> records = new ConcurrentHashMap<>();
     private final Map<String, Path> files = new ConcurrentHashMap<>();
 
     private StopRecords(Optional<Path> directory, DiskMonitor disks) {
@@ -65,19 +66,28 @@ public final class StopRecords {
         if (name.matches()) {
             // Only a remote engine's container survives a reboot. Its age is then too low, so it is never killed early.
             Duration age = Duration.ofMillis(Math.max(0, uptimeMillis() - Long.parseLong(name.group("uptime"))));
-            records.put(name.group("task"),
-                    new StopRecord(Long.parseLong(name.group("pid")), StopRecord.Phase.valueOf(name.group("phase")),
-                            System.nanoTime() - age.toNanos(), Duration.ofMillis(Long.parseLong(name.group("grace")))));
+            long pid = Long.parseLong(name.group("pid"));
+            long sinceNanos = System.nanoTime() - age.toNanos();
+            Duration grace = Duration.ofMillis(Long.parseLong(name.group("grace")));
+            records.put(name.group("task"), name.group("hook") == null
+                    ? new StopRecord(pid, StopRecord.Phase.valueOf(name.group("phase")), sinceNanos, grace)
+                    : new HookRecord(pid, Integer.parseInt(name.group("hook")),
+                            HookRecord.Phase.valueOf(name.group("hookPhase")), sinceNanos, grace));
             files.put(name.group("task"), file);
         }
     }
 
-    /** Does not block. */
-    Optional<StopRecord> get(String taskId) {
+    /** Returns empty unless the task's stop has begun. Does not block. */
+    Optional<StopProgress> progress(String taskId) {
         return Optional.ofNullable(records.get(taskId));
     }
 
-    void put(String taskId, StopRecord record) throws InterruptedException {
+    /** Returns empty unless the task's stop has come to its signal. Does not block. */
+    Optional<StopRecord> get(String taskId) {
+        return progress(taskId).filter(StopRecord.class::isInstance).map(StopRecord.class::cast);
+    }
+
+    void put(String taskId, StopProgress record) throws InterruptedException {
         records.put(taskId, record);
         persist(taskId);
     }
@@ -112,7 +122,7 @@ public final class StopRecords {
 
     /** Synchronized, so that a write that has timed out cannot overtake a later one. */
     private synchronized void write(Path parent, String taskId) throws ContainerRuntimeException {
-        StopRecord record = records.get(taskId);
+        StopProgress record = records.get(taskId);
         Path previous = files.get(taskId);
         try {
             if (record != null) {
@@ -129,13 +139,19 @@ public final class StopRecords {
         }
     }
 
-    private static String nameOf(String taskId, StopRecord record) throws IOException {
-        String name = taskId + '.' + record.pid() + '.' + record.phase() + '.'
-                + Math.max(0, uptimeMillis() - record.age().toMillis()) + '.' + record.expiredGrace().toMillis();
+    private static String nameOf(String taskId, StopProgress record) throws IOException {
+        String name = taskId + '.' + record.pid() + '.' + switch (record) {
+            case HookRecord hooks -> hooks.phase() + "-" + hooks.number() + times(hooks.age(), hooks.usedBefore());
+            case StopRecord stop -> stop.phase() + times(stop.age(), stop.expiredGrace());
+        };
         if (!NAME.matcher(name).matches()) {
             throw new IOException("invalid task id"); // It may come from a container's label.
         }
         return name;
+    }
+
+    private static String times(Duration age, Duration grace) throws IOException {
+        return "." + Math.max(0, uptimeMillis() - age.toMillis()) + '.' + grace.toMillis();
     }
 
     /** Unlike the wall clock, the uptime is never set. */

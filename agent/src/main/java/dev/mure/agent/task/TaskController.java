@@ -20,6 +20,7 @@ import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.FailedHook;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mount;
 import dev.mure.v1.PortConfig;
@@ -143,6 +144,7 @@ final class TaskController {
         shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
         residualDrain.update(assignment, latest, System.nanoTime());
         assignment = latest;
+        reporter.adoptHooks(latest.getContainer());
         if (newLogin && currentAction == Action.PREPARE && !registryError.isNone()) {
             supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
         }
@@ -330,7 +332,7 @@ final class TaskController {
 
     private TaskSnapshot snapshot() {
         ContainerHealth health = probes.health(container, assignment);
-        if (!(health instanceof ContainerHealth.Unhealthy) && stops.get(taskId).isPresent()) {
+        if (!(health instanceof ContainerHealth.Unhealthy) && stops.progress(taskId).isPresent()) {
             // A signal cannot be taken back, even if the check passes again or a restarted agent has lost its result.
             health = new ContainerHealth.Unhealthy("it had already received its stop signal");
         }
@@ -376,6 +378,20 @@ final class TaskController {
         }
         if (changed && observed == TaskState.TASK_STATE_PREPARING) {
             report(new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isNone()));
+        }
+    }
+
+    /** True if the task was asked to stop. False if it is stopped for being unhealthy, or for running after its end. */
+    synchronized boolean isStopPlanned() {
+        TaskSnapshot now = snapshot();
+        return TaskStateOrder.requiresStop(now.desired()) && !now.isTerminal();
+    }
+
+    /** Reports that the stop hooks have begun or failed, at once, because the stop may take long. Does not block. */
+    synchronized void reportHooks(Optional<FailedHook> failure) {
+        reporter.noteHooks(failure);
+        if (!snapshot().isTerminal()) {
+            report(TaskAction.Report.progress(observed, "stopping"));
         }
     }
 

@@ -269,7 +269,7 @@ public final class TaskRegistry implements AutoCloseable {
     public Duration longestStop() {
         return tasks.values().stream().filter(task -> !task.hasTerminated()).map(TaskController::assignment)
                 .map(assignment -> ProtoTime.toDuration(assignment.getDrainPeriod())
-                        .plus(TaskStopper.gracePeriod(assignment, settings.defaultGrace())))
+                        .plus(TaskStopper.hooksAndGracePeriod(assignment, settings.defaultGrace())))
                 .max(Comparator.naturalOrder()).orElse(Duration.ZERO);
     }
 

@@ -15,6 +15,7 @@ import dev.mure.node.Platform;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ErrorReason.Code;
+import dev.mure.v1.FailedHook;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
@@ -45,6 +46,8 @@ final class TaskStatusReporter {
     private final StopRecords stops;
     private final Duration outputTimeout;
     private Optional<TaskStatus> lastStatus = Optional.empty();
+    private boolean hooksBegun;
+    private Optional<FailedHook> failedHook = Optional.empty();
     /** Accessed only by the task's thread. */
     private Optional<PendingFailure> pendingFailure = Optional.empty();
 
@@ -79,6 +82,10 @@ final class TaskStatusReporter {
         if (report.state() == TaskState.TASK_STATE_STARTING) {
             probes.lastCheck().ifPresent(check -> status.getContainerBuilder().setLastCheck(check));
         }
+        if (hooksBegun) {
+            status.getContainerBuilder().setHooksBegun(true);
+            failedHook.ifPresent(status.getContainerBuilder()::setFailedHook);
+        }
         // The program may have exited by itself just before the kill.
         if (state instanceof ContainerState.Exited exit && exit.code() == SIGKILL_EXIT_CODE) {
             stops.get(taskId).filter(stop -> stop.phase() == StopRecord.Phase.KILLED).ifPresent(stop -> {
@@ -92,6 +99,20 @@ final class TaskStatusReporter {
             pendingFailure = Optional.of(new PendingFailure(current, container.get().container()));
         } else {
             statuses.report(taskId, current, ReportPriority.of(report.state(), hasSuccessor.test(taskId), hasVolume));
+        }
+    }
+
+    /** Adds to all later statuses that the stop hooks have begun, and how they have failed. */
+    void noteHooks(Optional<FailedHook> failure) {
+        hooksBegun = true;
+        failedHook = failure.or(() -> failedHook);
+    }
+
+    /** Takes over what an earlier agent has reported of the stop hooks. */
+    void adoptHooks(ContainerStatus reported) {
+        hooksBegun |= reported.getHooksBegun();
+        if (failedHook.isEmpty() && reported.hasFailedHook()) {
+            failedHook = Optional.of(reported.getFailedHook());
         }
     }
 

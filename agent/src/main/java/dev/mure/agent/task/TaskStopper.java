@@ -17,15 +17,11 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a task's container: drains it, signals it once, and kills it when the assignment's current grace period has
+ * Stops a task's container: drains it, runs its hooks, signals it once, and kills it when the assignment's current grace period has
  * passed since the signal. Every signal is recorded before it is sent, so a retry or a restarted agent continues the
  * same stop. Runs on the task's thread.
  */
@@ -43,6 +39,8 @@ final class TaskStopper {
     private final NetworkAccess networks;
     private final StopRecords records;
     private final Duration defaultGrace;
+    private final BackgroundCalls calls;
+    private final PreStopHooks hooks;
     /** The failure of this agent's last attempt to send the signal. */
     private Optional<ContainerRuntimeException.Kind> sendFailure = Optional.empty();
 
@@ -53,19 +51,30 @@ final class TaskStopper {
         this.networks = networks;
         this.records = records;
         this.defaultGrace = defaultGrace;
+        calls = new BackgroundCalls(task);
+        hooks = new PreStopHooks(task, runtime, records, this::gracePeriod);
     }
 
     /** Returns once the container's exit is observed, or its state has to be queried. */
     void stop() throws ContainerRuntimeException, InterruptedException {
         ContainerRef container = task.container();
         long pid = task.pid();
-        if (recordOf(pid).isEmpty()) {
-            drain(container);
+        switch (records.progress(task.taskId()).filter(progress -> progress.pid() == pid).orElse(null)) {
+            case null -> {
+                drain(container);
+                if (task.isStopPlanned()) {
+                    hooks.run(container, HookRecord.none(pid));
+                }
+            }
+            case HookRecord progress -> hooks.run(container, progress);
+            case StopRecord _ -> {
+                // Only signals remain.
+            }
         }
         while (task.isRunning()) {
             // Also shows that the engine responds, before a signal is recorded.
             Optional<StopSignal> signal =
-                    callWhile(task::isRunning, () -> runtime.stopSignal(container)).flatMap(found -> found);
+                    calls.callWhile(task::isRunning, () -> runtime.stopSignal(container)).flatMap(found -> found);
             if (signal.isPresent()) {
                 advance(container, pid, signal.get());
             } else {
@@ -129,7 +138,7 @@ final class TaskStopper {
 
     private boolean wasSent(StopRecord record, StopSignal signal)
             throws ContainerRuntimeException, InterruptedException {
-        return !wasRejected() && callWhile(task::isRunning, () -> signal.wasSent(record.age())).orElse(true);
+        return !wasRejected() && calls.callWhile(task::isRunning, () -> signal.wasSent(record.age())).orElse(true);
     }
 
     private StopRecord sendFirst(StopRecord sending, StopSignal signal)
@@ -144,7 +153,7 @@ final class TaskStopper {
     private void send(StopSignal signal) throws ContainerRuntimeException, InterruptedException {
         sendFailure = Optional.empty();
         try {
-            var _ = callWhile(task::isRunning, () -> {
+            var _ = calls.callWhile(task::isRunning, () -> {
                 signal.send();
                 return true;
             });
@@ -160,7 +169,7 @@ final class TaskStopper {
             log.info("Task {}: killing it after its grace period of {}", task.taskId(), GoDuration.format(grace));
             records.put(task.taskId(), record.asKilledAfter(grace));
         }
-        var _ = callWhile(task::isRunning, () -> {
+        var _ = calls.callWhile(task::isRunning, () -> {
             runtime.kill(container);
             return true;
         });
@@ -194,7 +203,7 @@ final class TaskStopper {
         if (assignment.getEndpointPortsCount() == 0 && assignment.getAddressesCount() == 0 && !residual.isPositive()) {
             return;
         }
-        var _ = callWhile(() -> task.isRunning() && !gracePeriod().isZero(), () -> {
+        var _ = calls.callWhile(() -> task.isRunning() && !gracePeriod().isZero(), () -> {
             networks.awaitCurrentRoutes();
             Optional<OpenConnections> connections = runtime.openConnections(container);
             if (connections.isPresent()) {
@@ -223,39 +232,13 @@ final class TaskStopper {
         return gracePeriod(task.assignment(), defaultGrace);
     }
 
+    /** Returns the longest time from the end of a task's drain until it is killed. */
+    static Duration hooksAndGracePeriod(Assignment assignment, Duration defaultGrace) {
+        return gracePeriod(assignment, defaultGrace).multipliedBy(assignment.getSpec().getPreStopCount() > 0 ? 2 : 1);
+    }
+
     static Duration gracePeriod(Assignment assignment, Duration defaultGrace) {
         var spec = assignment.getSpec().getContainer();
         return spec.hasStopGracePeriod() ? ProtoTime.toDuration(spec.getStopGracePeriod()) : defaultGrace;
-    }
-
-    /**
-     * Runs a call on its own thread, because a successor must not wait for it once the container has exited. Interrupts
-     * the call and returns empty as soon as it is no longer needed.
-     */
-    private <T> Optional<T> callWhile(BooleanSupplier needed, Callable<T> callable)
-            throws ContainerRuntimeException, InterruptedException {
-        FutureTask<T> call = new FutureTask<>(callable) {
-            @Override
-            protected void done() {
-                task.wake();
-            }
-        };
-        Thread.ofVirtual().name("task-" + task.taskId() + "-stop").start(call);
-        try {
-            while (needed.getAsBoolean()) {
-                if (call.isDone()) {
-                    return Optional.of(call.get());
-                }
-                task.awaitEvent();
-            }
-            return Optional.empty();
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case ContainerRuntimeException failure -> throw failure;
-                case null, default -> throw new IllegalStateException(e.getCause());
-            }
-        } finally {
-            boolean _ = call.cancel(true);
-        }
     }
 }

@@ -51,7 +51,8 @@ final class TestNetworks {
     }
 
     TestNetworks localTaskOf(String service, int slot, NetworkAddress... addresses) {
-        localTasks.add(Assignment.newBuilder().setServiceId(service).setSlot(slot).addAllAddresses(List.of(addresses)).build());
+        localTasks.add(Assignment.newBuilder().setServiceId(service).setSlot(slot).addAllAddresses(List.of(addresses))
+                .build());
         return this;
     }
 

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.features.ProtoTime;
 import dev.mure.features.SavedLogLimits;
@@ -78,7 +77,7 @@ class SavedLogsTest implements TaskAccess {
     }
 
     @Override
-    public RunningCommand exec(ContainerRef container, TaskCommand command) {
+    public PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged) {
         throw new UnsupportedOperationException();
     }
 

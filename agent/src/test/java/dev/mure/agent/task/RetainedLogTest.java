@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.SavedLog;
@@ -61,7 +60,7 @@ class RetainedLogTest extends SupervisionTestBase implements TaskAccess {
     }
 
     @Override
-    public RunningCommand exec(ContainerRef container, TaskCommand command) {
+    public PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged) {
         throw new UnsupportedOperationException();
     }
 

@@ -15,12 +15,14 @@ import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.task.StopRecord.Phase;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.VolumeDeletion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -50,6 +52,7 @@ class StopSignalsTest implements StatusSink {
     @TempDir
     Path state;
     private final ContainerSpec.Builder spec = ContainerSpec.newBuilder().setImage(PrivateEngine.IMAGE);
+    private final List<LifecycleHook> hooks = new ArrayList<>();
     private boolean plainProcess;
     private ContainerRuntime runtime;
     private TaskRegistry registry;
@@ -151,6 +154,50 @@ class StopSignalsTest implements StatusSink {
         await().untilAsserted(() -> assertThat(status.getMessage()).isEqualTo("killed after its grace period of 1s"));
     }
 
+    @Test
+    void aHookWaitsForThePauseOfABackup() throws Exception {
+        hooks.add(hook("echo hook >/proc/1/fd/1").build());
+        run(WORKER);
+        try (var _ = runtime.volumeHost().orElseThrow().pause(List.of(container()), Duration.ofMinutes(1))) {
+            assign(TaskState.TASK_STATE_SHUTDOWN, HOUR);
+            await().during(QUIET_PERIOD)
+                    .until(() -> status.getContainer().getHooksBegun() && !status.getContainer().hasFailedHook());
+        }
+
+        assertOneSignalAndKill();
+        assertThat(output()).containsExactly("ready", "hook", "signal");
+    }
+
+    @Test
+    void aHookThatEndsWithItsContainerHasNotFailed() {
+        hooks.add(hook("kill 1; " + LOOP).build());
+        run("trap exit TERM; echo ready; " + LOOP);
+
+        assign(TaskState.TASK_STATE_SHUTDOWN, HOUR);
+
+        await().until(() -> status.getState() == TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(status.getContainer().hasFailedHook()).isFalse();
+    }
+
+    /** A host that lacks a capability itself, such as a container, can only refuse the hook. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPrivilegedHookGetsAllCapabilities(boolean privileged) {
+        hooks.add(hook("while read key value; do [ $key = CapEff: ] && echo $((0x$value >> 21 & 1)); done"
+                + " </proc/self/status; exit 1").setPrivileged(privileged).build());
+        run(WORKER);
+
+        assign(TaskState.TASK_STATE_SHUTDOWN, HOUR);
+
+        await().until(() -> status.getContainer().hasFailedHook());
+        assertThat(status.getContainer().getFailedHook().getOutput()).as("CAP_SYS_ADMIN")
+                .matches(privileged ? "1|.*unable to apply caps.*" : "0");
+    }
+
+    private static LifecycleHook.Builder hook(String script) {
+        return LifecycleHook.newBuilder().addAllCommand(List.of("/bin/sh", "-c", script));
+    }
+
     private void assertOneSignalAndKill() {
         await().during(QUIET_PERIOD).untilAsserted(() -> assertThat(output()).containsOnlyOnce("signal"));
         assign(TaskState.TASK_STATE_SHUTDOWN, 0);
@@ -169,7 +216,7 @@ class StopSignalsTest implements StatusSink {
     private void assign(TaskState desired, int graceSeconds) {
         spec.getStopGracePeriodBuilder().setSeconds(graceSeconds);
         Assignment.Builder assignment = SupervisionTestBase.assignment("a", desired).toBuilder();
-        assignment.getSpecBuilder().setContainer(spec);
+        assignment.getSpecBuilder().setContainer(spec).addAllPreStop(hooks);
         registry.apply(SupervisionTestBase.changed(assignment.build()));
     }
 

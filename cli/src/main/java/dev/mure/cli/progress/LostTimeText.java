@@ -1,6 +1,7 @@
 package dev.mure.cli.progress;
 
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.LifecycleHooks;
 import dev.mure.v1.LostTime;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
@@ -9,9 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Describes in one line where an update killed tasks or lost time, and what the user can change. */
+/** Describes in one line where an update killed tasks, had hooks fail or lost time, and what the user can change. */
 public final class LostTimeText {
 
+    private final List<String> failedHooks = new ArrayList<>();
     private final List<String> killed = new ArrayList<>();
     private final List<String> unchecked = new ArrayList<>();
     private boolean longStartInterval;
@@ -36,6 +38,10 @@ public final class LostTimeText {
     }
 
     private void add(String service, LostTime lost) {
+        if (lost.hasFailedHook()) {
+            failedHooks.add("an old task of " + service + " was stopped after "
+                    + LifecycleHooks.describe(lost.getFailedHook()));
+        }
         if (lost.getStopGraceMillis() > 0) {
             killed.add(withTime(service, lost.getStopGraceMillis()));
         }
@@ -51,7 +57,7 @@ public final class LostTimeText {
 
     private Optional<String> line(String graceSetting, String stopSettings, String intervalSetting,
             String startIntervalSetting) {
-        List<String> causes = new ArrayList<>();
+        List<String> causes = new ArrayList<>(failedHooks);
         if (!killed.isEmpty()) {
             causes.add("old tasks of " + String.join(", ", killed) + " were killed after their grace period: raise "
                     + graceSetting + " if they need longer; if they ignore their stop signal, set " + stopSettings);

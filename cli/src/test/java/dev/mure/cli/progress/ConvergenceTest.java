@@ -100,6 +100,11 @@ class ConvergenceTest {
         progress.getRolloutBuilder().getLostTimeBuilder().setLongStartInterval(true);
         update.observe(progress.build(), 0);
         assertThat(update.lostTime().orElseThrow()).endsWith("--health-interval and --health-start-interval");
+
+        progress.getRolloutBuilder().clearLostTime().getLostTimeBuilder().getFailedHookBuilder().setNumber(1)
+                .setOutcome("exit code 2");
+        update.observe(progress.build(), 0);
+        assertThat(update.lostTime()).contains("an old task of redis was stopped after pre_stop hook 1: exit code 2");
     }
 
     @Test

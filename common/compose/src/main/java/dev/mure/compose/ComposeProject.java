@@ -358,7 +358,8 @@ public final class ComposeProject {
 
     /** Returns the service with the values that come from other files, variables and the project's directory. */
     private YamlValue resolve(YamlValue service) {
-        return BuildKeys.resolve(EnvironmentKeys.resolve(service, loader.contextOf(service, context)),
+        ReadContext own = loader.contextOf(service, context);
+        return BuildKeys.resolve(HookKeys.resolve(EnvironmentKeys.resolve(service, own), own),
                 loader.contextOf(service.get(BuildKeys.BUILD), context));
     }
 

@@ -41,9 +41,12 @@ final class EnvironmentKeys {
                 read(service.get("label_file").mapItems(file -> file.toMapping("path")), context),
                 service.get("labels"));
         return service.without("env_file").without("label_file").withUnlessEmpty("labels", labels).withUnlessEmpty(
-                "environment",
-                variables.mapEntries((key, value) -> resolveVariable(key, value, context))
-                        .filter(YamlValue::isPresent));
+                "environment", resolveVariables(variables, context));
+    }
+
+    /** Gives the variables without a value that of the shell, or else removes them. */
+    static YamlValue resolveVariables(YamlValue variables, ReadContext context) {
+        return variables.mapEntries((key, value) -> resolveVariable(key, value, context)).filter(YamlValue::isPresent);
     }
 
     /**

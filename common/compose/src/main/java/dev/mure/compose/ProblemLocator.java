@@ -28,6 +28,7 @@ final class ProblemLocator {
             Map.entry(CONTAINER + "hosts", List.of("extra_hosts")),
             Map.entry(CONTAINER + "ulimits", List.of("ulimits")),
             Map.entry(CONTAINER + "device_requests", List.of("deploy.resources.reservations.devices", "gpus")),
+            Map.entry("task.pre_stop", List.of(HookKeys.PRE_STOP)),
             Map.entry("task.ports", List.of("ports")),
             Map.entry("endpoint.ports", List.of("ports")),
             Map.entry("task.networks", List.of("networks", "network_mode")),

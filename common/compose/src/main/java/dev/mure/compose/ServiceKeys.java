@@ -80,6 +80,7 @@ final class ServiceKeys {
             .field("init", CONTAINER + "init", ServiceKeys::readInit)
             .field("tty", CONTAINER + "tty")
             .field("read_only", CONTAINER + "read_only")
+            .key(HookKeys.PRE_STOP, HookKeys.SYNTAX)
             .field("stop_signal", CONTAINER + "stop_signal")
             .field("stop_grace_period", CONTAINER + "stop_grace_period")
             .field("healthcheck", CONTAINER + "health", new KeyTable(HealthConfig.getDescriptor())
@@ -119,8 +120,8 @@ final class ServiceKeys {
             .ignore("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
                     "cpu_rt_runtime", "cpu_shares", "cpuset")
             .ignore("it is for Windows containers", "credential_spec", "isolation")
-            .ignore("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
-                    "provider", "use_api_socket")
+            .ignore("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "provider",
+                    "use_api_socket")
             .ignore(IsolationWarnings::reason, IsolationWarnings.keys())
             .ignore(IsolationWarnings.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "domainname",
                     "mac_address", "oom_kill_disable", "stdin_open", "uts", "volume_driver")
@@ -152,7 +153,7 @@ final class ServiceKeys {
                 : merged;
     }
 
-    private static YamlValue readCommand(YamlValue command, ReadContext context) {
+    static YamlValue readCommand(YamlValue command, ReadContext context) {
         if (!command.isScalar()) {
             return command.mapItems(argument -> CommonSyntaxes.STRING.read(argument, context));
         }

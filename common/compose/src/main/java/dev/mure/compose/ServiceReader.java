@@ -92,6 +92,8 @@ final class ServiceReader {
                                 SpreadOver.newBuilder().setSpreadDescriptor(preference.getRequired("spread").text()))));
         errors.run(() -> spec.getTaskBuilder().addAllNetworks(NetworkKeys.of(name, service, namespace, errors)));
         readContainer(spec.getTaskBuilder().getContainerBuilder());
+        forEachItem(service.get(HookKeys.PRE_STOP),
+                hook -> spec.getTaskBuilder().addPreStop(HookKeys.read(hook, warnings)));
         errors.run(this::readLimits);
         errors.run(() -> readPorts(service.get("ports")));
         errors.run(() -> readExtension(service.get(MureExtension.KEY)));

@@ -137,7 +137,8 @@ final class ServiceWriter {
                         YamlValue.of(
                                 container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
                                         .map(HostText::format).map(YamlValue::of).toList()))
-                .withUnlessEmpty("ulimits", YamlValue.of(ulimits));
+                .withUnlessEmpty("ulimits", YamlValue.of(ulimits))
+                .withUnlessEmpty(HookKeys.PRE_STOP, list(spec.getTask().getPreStopList(), HookKeys::write));
     }
 
     private YamlValue deploy(YamlValue fields) {

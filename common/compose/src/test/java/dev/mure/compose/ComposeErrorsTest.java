@@ -48,6 +48,9 @@ class ComposeErrorsTest {
             cpus: 0,5                              | cpus: invalid value "0,5": expected a number of CPUs
             stop_grace_period: 1min                | stop_grace_period: invalid value "1min": expected a duration
             tty: "a\\e\\n"                         | tty: invalid value "a<U+001B><U+000A>": expected true or false
+            pre_stop: [{user: root}]               | pre_stop.command: is missing
+            pre_stop: [{comand: flush}]            | pre_stop.comand: unknown key: did you mean command?
+            pre_stop: flush                        | pre_stop: expected
             restart: allways                       | restart: invalid value "allways": expected one of no, always
             ports: ["80:70000"]                    | ports: invalid value "80:70000"
             ports: [{published: 80}]               | ports.target: is missing

@@ -16,6 +16,7 @@ import dev.mure.v1.GenericResource;
 import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.PlacementPreference;
@@ -55,6 +56,7 @@ final class SpecValueText {
                     .stream()
                     .map(alias -> ",alias=" + alias)
                     .collect(Collectors.joining());
+            case LifecycleHook hook -> '[' + LifecycleHooks.format(hook) + ']';
             case Domain domain -> DomainText.format(domain);
             case Mount mount -> MountText.of(mount);
             case DeviceMapping device -> DeviceText.format(device);

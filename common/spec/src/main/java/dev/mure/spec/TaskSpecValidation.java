@@ -53,6 +53,7 @@ final class TaskSpecValidation {
 
     static void check(TaskSpec task, ProblemCollector problems) {
         checkContainer(task.getContainer(), problems.field("container"));
+        LifecycleHooks.check(task.getPreStopList(), problems.field("pre_stop", "pre-stop"));
         checkRestart(task.getRestart(), problems.field("restart"));
         checkPlacement(task.getPlacement(), problems.field("placement"));
         checkResources(task.getResources(), problems.field("resources"));

@@ -411,6 +411,11 @@ public final class Scenario {
                 status -> status.setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE).setContainer(container)));
     }
 
+    /** Reports that the task runs, with this container. */
+    public Scenario runningWith(Task task, ContainerStatus container) {
+        return commit(nodes.observation(task, TaskState.TASK_STATE_RUNNING, status -> status.setContainer(container)));
+    }
+
     /** Reports that the task was shut down, with this container. */
     public Scenario shutDownWith(Task task, ContainerStatus container) {
         return commit(nodes.observation(task, TaskState.TASK_STATE_SHUTDOWN, status -> status.setContainer(container)));

@@ -101,6 +101,15 @@ final class FaultMix {
         return random.nextInt(1_200 * slowness);
     }
 
+    /** A hook that hangs counts as a slow stop. */
+    long hookTime() {
+        if (slowStops < maxSlowStops && random.nextBoolean()) {
+            slowStops++;
+            return WORKER_GRACE_MILLIS;
+        }
+        return random.nextInt(1_200 * slowness);
+    }
+
     long lifetime() {
         return random.nextInt(15_000);
     }

@@ -333,6 +333,8 @@ final class SimulatedAgent {
         }
         container.acknowledged = task.getStatus().getState();
         container.acknowledgedHealth = task.getStatus().getContainer().getProvisionalHealth();
+        container.acknowledgedHooksBegun = task.getStatus().getContainer().getHooksBegun();
+        container.hasHooks = specOf(state, task).getPreStopCount() > 0;
         DesiredState desired = DeferredStops.effectiveDesiredState(state, task);
         if (desired.getVersion() >= container.desired.getVersion()) {
             container.desired = desired;
@@ -433,6 +435,11 @@ final class SimulatedAgent {
             container.stopping = true;
             simulation.traffic().checkStop(container.task.getId());
             long time = container.isAlive() ? simulation.faults().stopTime() : random.nextInt(20);
+            if (container.isAlive() && container.hasHooks) {
+                container.hooksBegun = true;
+                time += simulation.faults().hookTime();
+                scheduleReport();
+            }
             schedule(container, time, () -> transition(container, TaskState.TASK_STATE_SHUTDOWN));
         }
     }
@@ -514,6 +521,7 @@ final class SimulatedAgent {
                                             default -> "";
                                         })
                                         .setContainer(ContainerStatus.newBuilder().setStarted(container.started)
+                                                .setHooksBegun(container.hooksBegun)
                                                 .setProvisionalHealth(container.health))
                                         .setFailure(container.failure)
                                         .setRegistryTrouble(container.registryUnavailable)))

@@ -26,6 +26,10 @@ final class SimulatedContainer {
     /** Id of the operation in progress (prepare, start, stop); a newer one cancels the older. */
     long operationId;
     boolean stopping;
+    /** True if the latest assignment has stop hooks. */
+    boolean hasHooks;
+    boolean hooksBegun;
+    boolean acknowledgedHooksBegun;
     /** True if a process was ever started. */
     boolean started;
     /** True if a host crash interrupted the operation in progress. */
@@ -48,7 +52,8 @@ final class SimulatedContainer {
     }
 
     boolean hasUnacknowledgedStatus() {
-        return acknowledged != state || (isAlive() && acknowledgedHealth != health);
+        return acknowledged != state || (isAlive() && acknowledgedHooksBegun != hooksBegun)
+                || (isAlive() && acknowledgedHealth != health);
     }
 
     boolean isTerminated() {

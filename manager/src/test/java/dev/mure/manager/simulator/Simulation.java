@@ -188,10 +188,14 @@ final class Simulation {
 
     /** Writes the whole spec, as a controller does. An identical spec resumes the rollout. */
     void updateImage(String serviceId, String image) {
+        updateTask(serviceId, task -> task.getContainerBuilder().setImage(image));
+    }
+
+    void updateTask(String serviceId, Consumer<TaskSpec.Builder> change) {
         request((state, now) -> {
             Service service = state.service(serviceId).orElseThrow();
             ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
-            spec.getTaskBuilder().getContainerBuilder().setImage(image);
+            change.accept(spec.getTaskBuilder());
             return new UpdateService(UpdateServiceRequest.newBuilder().setService(serviceId)
                     .setSpecVersion(service.getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE)
                     .decide(state, now);

@@ -5,6 +5,7 @@ import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Node;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
@@ -17,13 +18,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates a worker whose tasks need up to 30 minutes to stop, through updates, rollbacks, drains and elections. Every
+ * Simulates a worker whose tasks need up to 30 minutes to stop, and as long for their hooks, through updates, rollbacks, drains and elections. Every
  * release is good.
  */
 @Tag("random")
 class SlowStopSimulationTest {
 
     private static final String SERVICE = "worker";
+    private static final LifecycleHook HOOK = LifecycleHook.newBuilder().addCommand("hand-over").build();
     private static final int ACTIONS = 10;
     /** Enough for an election, or for a decision to reach an agent. */
     private static final long STEP_MILLIS = 5_000;
@@ -76,6 +78,9 @@ class SlowStopSimulationTest {
             spec.getReplicatedBuilder().setReplicas(replicas);
             spec.getTaskBuilder().getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(0))
                     .setStopGracePeriod(Durations.fromMillis(simulation.faults().graceMillis()));
+            if (random.nextBoolean()) {
+                spec.getTaskBuilder().addPreStop(HOOK);
+            }
             for (UpdateConfig.Builder policy : List.of(spec.getUpdateBuilder(), spec.getRollbackBuilder())) {
                 policy.setOrder(random.nextInt(3) == 0 ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
                         .getParallelismBuilder().setCount(parallelism);
@@ -86,7 +91,7 @@ class SlowStopSimulationTest {
         private void act(String nextImage) {
             boolean updating = state().rollout(SERVICE).filter(ObservedRollouts::isUnfinishedUpdate).isPresent();
             long revision = state().service(SERVICE).orElseThrow().getRevision();
-            switch (random.nextInt(5)) {
+            switch (random.nextInt(6)) {
                 case 0 -> simulation.changeLeader();
                 case 1 -> toggleDrain();
                 case 2 -> {
@@ -95,6 +100,7 @@ class SlowStopSimulationTest {
                         recordAbandoned(revision);
                     }
                 }
+                case 3 -> toggleHooks(revision);
                 default -> {
                     simulation.updateImage(SERVICE, nextImage);
                     if (updating) {
@@ -102,6 +108,17 @@ class SlowStopSimulationTest {
                     }
                 }
             }
+        }
+
+        private void toggleHooks(long revision) {
+            boolean wanted = state().revision(SERVICE, revision).orElseThrow().getTask().getPreStopCount() == 0;
+            simulation.updateTask(SERVICE,
+                    task -> task.clearPreStop().addAllPreStop(wanted ? List.of(HOOK) : List.of()));
+            watch(STEP_MILLIS);
+            Invariant.HOOKS_APPLY_IN_PLACE.check(state().service(SERVICE).orElseThrow().getRevision() == revision,
+                    "a change of hooks creates a revision", revision);
+            containers().filter(SimulatedContainer::isAlive).forEach(container -> Invariant.HOOKS_APPLY_IN_PLACE
+                    .check(container.hasHooks == wanted, "a task keeps its old hooks", container.task));
         }
 
         private void toggleDrain() {

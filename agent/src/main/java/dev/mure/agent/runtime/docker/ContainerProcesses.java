@@ -1,19 +1,15 @@
 package dev.mure.agent.runtime.docker;
 
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.node.Deadline;
+import dev.mure.agent.runtime.ProcessTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 
 /** Identifies and kills the processes of containers on this host, without calling the engine. */
 final class ContainerProcesses {
-
-    private static final Duration REAP_TIMEOUT = Duration.ofMillis(200);
-    private static final Duration REAP_POLL_INTERVAL = Duration.ofMillis(1);
 
     private ContainerProcesses() {}
 
@@ -42,18 +38,7 @@ final class ContainerProcesses {
     static void killTree(ContainerRef container, long pid) throws InterruptedException {
         Optional<ProcessHandle> process = ProcessHandle.of(pid);
         if (process.isPresent() && belongsTo(container, pid)) {
-            killChildrenFirst(process.get(), Deadline.after(REAP_TIMEOUT));
-        }
-    }
-
-    /** Lets each parent reap its children: as process 1, PostgreSQL takes a killed orphan for a crashed backend. */
-    private static void killChildrenFirst(ProcessHandle process, Deadline deadline) throws InterruptedException {
-        for (ProcessHandle child : process.children().toList()) {
-            killChildrenFirst(child, deadline);
-        }
-        process.destroyForcibly();
-        while (process.isAlive() && !deadline.isExpired()) {
-            Thread.sleep(REAP_POLL_INTERVAL);
+            ProcessTrees.kill(process.get());
         }
     }
 }

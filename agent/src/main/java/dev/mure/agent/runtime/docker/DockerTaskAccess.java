@@ -50,7 +50,7 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     }
 
     @Override
-    public RunningCommand exec(ContainerRef container, TaskCommand command)
+    public PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged)
             throws ContainerRuntimeException, InterruptedException {
         try {
             ContainerConfig config = inspect(container);
@@ -63,15 +63,29 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
                         .withAttachStdout(true)
                         .withAttachStderr(true)
                         .withTty(command.hasTerminal())
+                        .withPrivileged(privileged)
                         .withEnv(command.getEnvList());
                 return (command.getUser().isEmpty() ? create : create.withUser(command.getUser()))
                         .withWorkingDir(command.getDir().isEmpty() ? null : command.getDir())
                         .exec()
                         .getId();
             });
+            return () -> start(execId, command);
+        } catch (EngineApiException e) {
+            throw refusal(e);
+        }
+    }
+
+    private RunningCommand start(String execId, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
             return DockerExec.start(engine, address, execId, command);
         } catch (EngineApiException e) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, e.reason(), e);
+            throw refusal(e);
         }
+    }
+
+    private static ContainerRuntimeException refusal(EngineApiException e) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, e.reason(), e);
     }
 }

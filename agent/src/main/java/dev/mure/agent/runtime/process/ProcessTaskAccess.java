@@ -5,7 +5,6 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
@@ -117,9 +116,13 @@ record ProcessTaskAccess(ProcessRuntime runtime, ProcessLauncher launcher) imple
     }
 
     @Override
-    public RunningCommand exec(ContainerRef container, TaskCommand command)
-            throws ContainerRuntimeException, InterruptedException {
-        return ProcessExec.start(runtime.directory(container.taskId()), launcher, command,
+    public PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged)
+            throws ContainerRuntimeException {
+        if (privileged) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                    "the process runtime runs no privileged commands");
+        }
+        return () -> ProcessExec.start(runtime.directory(container.taskId()), launcher, command,
                 () -> runtime.await(container));
     }
 }

@@ -34,7 +34,8 @@ public final class EventsCommand implements Command {
                 "Show events of services, nodes, secrets, configs, networks and domains, and who caused them.", "",
                 "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000."
                         + " Failed tasks raise 'task-failed' events, at most one a minute per service."
-                        + " Tasks that are killed after their stop grace period raise 'task-killed' events.")
+                        + " Tasks that are killed after their stop grace period raise 'task-killed' events,"
+                        + " and failed pre_stop hooks 'hook-failed' events.")
                 .value("--since", "TIME",
                         "Show events since this time: 2026-01-02T13:23:37Z, yesterday, seconds since 1970, or how long"
                                 + " ago, such as 42m or 2d. Default: now.")

@@ -13,6 +13,7 @@ import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.ShareText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.ScheduleText;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.spec.domain.DomainText;
@@ -105,6 +106,8 @@ final class PrettyService {
             text.append(PolicyText.lines("RollbackConfig", "Rollback", spec.getRollback()));
         }
         appendContainer(text, spec.getTask().getContainer());
+        spec.getTask().getPreStopList()
+                .forEach(hook -> text.append("\nPre Stop:\t").append(LifecycleHooks.format(hook)));
         appendHostSettings(text, spec.getTask());
         appendFiles(text, spec.getTask().getContainer());
         if (spec.getTask().hasLogDriver()) {

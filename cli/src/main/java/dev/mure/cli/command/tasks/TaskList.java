@@ -13,6 +13,7 @@ import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.format.PortListText;
 import dev.mure.cli.format.TaskProblemText;
 import dev.mure.docker.DockerText;
+import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
@@ -21,7 +22,9 @@ import dev.mure.v1.NodeView;
 import dev.mure.v1.Release;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import dev.mure.v1.TaskView;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -143,11 +146,12 @@ public final class TaskList {
      */
     private static String error(TaskView view, boolean noTrunc, Invocation invocation) {
         String error = view.getTask().getStatus().getError();
-        if (view.getTask().getStatus().getContainer().hasKilledAfter()) {
+        List<String> stopNotes = stopNotes(view.getTask().getStatus());
+        if (!stopNotes.isEmpty()) {
             String problem = error.isEmpty() && view.getTrouble().isEmpty()
                     ? ""
                     : TaskProblemText.describe(view).replace('\n', ' ') + "; ";
-            return "\"" + problem + view.getTask().getStatus().getMessage() + " (--stop-grace-period)\"";
+            return "\"" + problem + String.join("; ", stopNotes) + "\"";
         }
         if (error.isEmpty() || !view.getTrouble().isEmpty()) {
             String problem = TaskProblemText.describe(view, invocation.environment().time().now()).replace('\n', ' ');
@@ -155,6 +159,18 @@ public final class TaskList {
         }
         String text = !noTrunc && invocation.environment().screen().isTerminal() ? truncate(error) : error;
         return "\"" + text.replace('\n', ' ') + "\"";
+    }
+
+    /** Returns what went wrong in the task's stop. */
+    private static List<String> stopNotes(TaskStatus status) {
+        List<String> notes = new ArrayList<>();
+        if (status.getContainer().hasFailedHook()) {
+            notes.add(LifecycleHooks.describe(status.getContainer().getFailedHook()));
+        }
+        if (status.getContainer().hasKilledAfter()) {
+            notes.add(status.getMessage() + " (--stop-grace-period)");
+        }
+        return notes;
     }
 
     private static String truncate(String text) {

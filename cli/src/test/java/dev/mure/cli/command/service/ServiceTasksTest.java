@@ -71,6 +71,17 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
+    void showsAFailedStopHook() {
+        TaskView.Builder stopped = SampleViews
+                .task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1, "").toBuilder();
+        stopped.getTaskBuilder().getStatusBuilder().getContainerBuilder().getFailedHookBuilder().setNumber(1)
+                .setOutcome("exit code 2").setOutput("no replica");
+        manager.respond("ListTasks", ListTasksResponse.newBuilder().addTasks(stopped).build());
+
+        assertThat(mure("service", "ps", "redis").out()).contains("\"pre_stop hook 1: exit code 2: no replica\"");
+    }
+
+    @Test
     void doesNotTruncateErrorsInAPipe() {
         manager.respond("ListTasks", history());
 

@@ -7,6 +7,7 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.features.FeatureLevel;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -138,6 +139,16 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     void appliesRemovalsBeforeAdditions() throws IOException {
         assertThat(container(update("--env-rm", "A", "--env-add", "A=new")).getEnvList()).containsExactly("Z=1", "M=3",
                 "A=new");
+    }
+
+    @Test
+    void setsOneStopHookOrNone() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT)).build());
+
+        assertThat(update("--pre-stop", "flush 'all of it'").getTask().getPreStopList()).singleElement()
+                .satisfies(hook -> assertThat(hook.getCommandList()).containsExactly("flush", "all of it"));
+        assertThat(update("--pre-stop", "").getTask().getPreStopList()).isEmpty();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.mure.spec.host;
 
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.MountOrBuilder;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
@@ -21,6 +22,9 @@ public final class HostAccess {
         List<String> settings = new ArrayList<>();
         if (container.getPrivileged()) {
             settings.add("privileged");
+        }
+        if (task.getPreStopList().stream().anyMatch(LifecycleHook::getPrivileged)) {
+            settings.add("privileged in pre_stop");
         }
         if (container.getPidMode().equals(HOST)) {
             settings.add("pid host");
@@ -65,6 +69,7 @@ public final class HostAccess {
         }
         container.getMountsBuilderList().stream().filter(HostAccess::relabels)
                 .forEach(mount -> mount.getBindOptionsBuilder().clearSelinux());
+        confined.getTaskBuilder().getPreStopBuilderList().forEach(LifecycleHook.Builder::clearPrivileged);
         return confined.build();
     }
 

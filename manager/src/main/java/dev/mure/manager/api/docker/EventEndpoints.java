@@ -1,6 +1,7 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.docker.EventDocument;
+import dev.mure.manager.state.events.HookFailures;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.events.TaskKills;
 import dev.mure.node.template.JsonTreeWriter;
@@ -15,10 +16,14 @@ import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The endpoint for {@code docker events}: streams one line of JSON per event. */
 final class EventEndpoints {
+
+    private static final Set<String> TASK_ACTIONS =
+            Set.of(TaskFailures.EVENT_ACTION, TaskKills.EVENT_ACTION, HookFailures.EVENT_ACTION);
 
     private static final String[] FILTERS =
             Stream.concat(EventDocument.FILTERS.stream(), EventDocument.ENGINE_FILTERS.stream())
@@ -54,8 +59,7 @@ final class EventEndpoints {
         for (Event event : response.getEventsList()) {
             // Docker's clients would take the event of a pushed image for one of their engine's images, and
             // may take any event of a service for a change of its spec.
-            if (!event.getType().equals("image") && !event.getAction().equals(TaskFailures.EVENT_ACTION)
-                    && !event.getAction().equals(TaskKills.EVENT_ACTION)) {
+            if (!event.getType().equals("image") && !TASK_ACTIONS.contains(event.getAction())) {
                 sink.write((JsonTreeWriter.compact(EventDocument.of(event)) + '\n').getBytes(StandardCharsets.UTF_8));
             }
         }

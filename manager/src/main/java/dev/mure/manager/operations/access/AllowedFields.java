@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.access;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -7,9 +8,11 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.HealthProbe;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +28,7 @@ public final class AllowedFields {
     private static final Map<Descriptor, Set<String>> ALLOWED = Map.of(
             ServiceSpec.getDescriptor(), Set.of("max_unavailable"),
             ContainerSpec.getDescriptor(), Set.of("image", "pushed_image", "command", "args", "env"),
+            LifecycleHook.getDescriptor(), Set.of("command", "dir", "env"),
             ReplicatedMode.getDescriptor(), Set.of("replicas"),
             ReplicatedJobMode.getDescriptor(), Set.of("max_concurrent", "total_completions"),
             HealthConfig.getDescriptor(),
@@ -55,6 +59,10 @@ public final class AllowedFields {
             if ((sameValue && samePresence) || ALLOWED.getOrDefault(type, Set.of()).contains(field.getName())) {
                 continue;
             }
+            if (after instanceof TaskSpec task && field.getNumber() == TaskSpec.PRE_STOP_FIELD_NUMBER) {
+                compareHooks(prefix + field.getName() + '.', (TaskSpec) before, task, denied);
+                continue;
+            }
             boolean switchesCase = !samePresence && field.getContainingOneof() != null;
             if (!sameValue && !switchesCase && before.getField(field) instanceof Message part && hasSettings(part)) {
                 compare(prefix + field.getName() + '.', part, (Message) after.getField(field), denied);
@@ -62,6 +70,26 @@ public final class AllowedFields {
                 denied.add(prefix + field.getName());
             }
         }
+    }
+
+    /** Hooks may come, go and move, but those with denied fields must keep them. */
+    private static void compareHooks(String prefix, TaskSpec before, TaskSpec after, List<String> denied) {
+        List<LifecycleHook> old = restrictedHooks(before);
+        List<LifecycleHook> changed = restrictedHooks(after);
+        LifecycleHook none = LifecycleHook.getDefaultInstance();
+        List<String> paths = new ArrayList<>();
+        for (int i = 0; i < Math.max(old.size(), changed.size()); i++) {
+            compare(prefix, Iterables.get(old, i, none), Iterables.get(changed, i, none), paths);
+        }
+        paths.stream().distinct().forEach(denied::add);
+    }
+
+    private static List<LifecycleHook> restrictedHooks(TaskSpec task) {
+        return task.getPreStopList().stream().filter(hook -> {
+            List<String> denied = new ArrayList<>();
+            compare("", LifecycleHook.getDefaultInstance(), hook, denied);
+            return !denied.isEmpty();
+        }).toList();
     }
 
     /** False for a message that users see as one value, such as a duration. */

@@ -10,7 +10,7 @@ public enum SlotPhase {
     PREPARING,
     /** Waits until the new task may start: for the disruption budget, its data or a restart delay. */
     PREPARED,
-    /** Waits for an old task that is within its shutdown delay, drain period or grace period. */
+    /** Waits for an old task that is within its shutdown delay, drain period, hooks or grace period. */
     STOPPING,
     /** Waits for the new task to start, and to pass its health check. */
     STARTING,

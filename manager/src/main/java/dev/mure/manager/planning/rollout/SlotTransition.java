@@ -272,9 +272,9 @@ final class SlotTransition {
         return stops ? state.service(slot.id().serviceId()).map(DeferredStops::maxStopDelayMillis).orElse(0L) : 0;
     }
 
-    /** Returns the grace period of the serving tasks; 0 if there are none. */
+    /** Returns the time for the hooks and the grace period of the serving tasks; 0 if there are none. */
     long graceMillis() {
-        return serving.stream().mapToLong(task -> TaskStop.graceMillis(state, task)).max().orElse(0);
+        return serving.stream().mapToLong(task -> TaskStop.hooksAndGraceMillis(state, task)).max().orElse(0);
     }
 
     /** True if the slot has no desired task and will not be restarted, so there is nothing to wait for. */

@@ -5,6 +5,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import java.util.Optional;
  * A task that was asked to stop, and may still be finishing its work.
  *
  * @param sinceMillis the state time of the request
- * @param killAtMillis the state time by which its shutdown delay, drain period and grace period have all passed. Only
+ * @param killAtMillis the state time by which its shutdown delay, drain period, hooks and grace period have all passed. Only
  *     the agent knows when it sent the signal, so the task may be killed earlier.
  */
 public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
@@ -42,20 +43,20 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
 
     /** Returns the maximum time from the request to stop the task until it is killed. */
     public static long maxMillis(ClusterState state, Task task) {
-        return maxMillis(state, task.getServiceId(), task.getRevision());
+        return state.service(task.getServiceId()).map(DeferredStops::maxStopDelayMillis).orElse(0L)
+                + hooksAndGraceMillis(state, task);
     }
 
-    public static long maxMillis(ClusterState state, String serviceId, long revisionNumber) {
-        return state.service(serviceId).map(DeferredStops::maxStopDelayMillis).orElse(0L)
-                + graceMillis(state, serviceId, revisionNumber);
+    /** Returns the maximum time from the end of the task's drain until it is killed. Hooks get a grace period too. */
+    public static long hooksAndGraceMillis(ClusterState state, Task task) {
+        boolean hasHooks = task.getStatus().getContainer().getHooksBegun()
+                || state.revision(task.getServiceId(), task.getRevision())
+                        .filter(revision -> revision.getTask().getPreStopCount() > 0).isPresent();
+        return (hasHooks ? 2 : 1) * graceMillis(state, task);
     }
 
     public static long graceMillis(ClusterState state, Task task) {
-        return graceMillis(state, task.getServiceId(), task.getRevision());
-    }
-
-    private static long graceMillis(ClusterState state, String serviceId, long revisionNumber) {
-        return state.revision(serviceId, revisionNumber)
+        return state.revision(task.getServiceId(), task.getRevision())
                 .map(revision -> revision.getTask().getContainer())
                 .filter(ContainerSpec::hasStopGracePeriod)
                 .map(container -> StateTime.millis(container.getStopGracePeriod()))
@@ -67,8 +68,14 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
         return nowMillis >= sinceMillis + DEFAULT_GRACE_MILLIS && nowMillis < killAtMillis;
     }
 
-    /** Returns the time after which a task of the revision that was asked to stop is overdue. */
-    public static long overdueMillis(ClusterState state, String serviceId, long revision) {
-        return maxMillis(state, serviceId, revision) + OVERDUE_MARGIN_MILLIS;
+    /** Returns the time after which a task that was asked to stop is overdue. */
+    public static long overdueMillis(ClusterState state, Task task) {
+        return maxMillis(state, task) + OVERDUE_MARGIN_MILLIS;
+    }
+
+    /** Returns that time for a task of the service's current revision. */
+    public static long overdueMillis(ClusterState state, Service service) {
+        return overdueMillis(state,
+                Task.newBuilder().setServiceId(service.getId()).setRevision(service.getRevision()).build());
     }
 }

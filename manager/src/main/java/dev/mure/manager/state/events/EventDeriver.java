@@ -9,6 +9,7 @@ import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.spec.BackupPolicies;
+import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.domain.ProtectionChange;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DivergedNode;
@@ -77,6 +78,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofFailedTasks).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofDepartures(service))));
+        HookFailures.between(before, after, delta.tasks()).forEach(
+                (id, tasks) -> after.service(id).ifPresent(service -> events.add(ofFailedHooks(service, tasks))));
         TaskKills.between(before, after, delta.tasks())
                 .forEach((id, tasks) -> after.service(id).ifPresent(service -> events.add(ofKills(service, tasks))));
         if (delta.services().stream().anyMatch(id -> ServiceDomain.differ(before.service(id), after.service(id)))) {
@@ -167,6 +170,12 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         attributes.put("advice", "raise --stop-grace-period if it needs longer; if it ignores its stop signal, set"
                 + " --init or --stop-signal");
         return event("service", TaskKills.EVENT_ACTION, service.getId(), attributes);
+    }
+
+    private Event ofFailedHooks(Service service, List<Task> tasks) {
+        Map<String, String> attributes = taskAttributes(service, tasks.getFirst(), tasks.size());
+        attributes.put("task.hook", LifecycleHooks.describe(HookFailures.of(tasks.getFirst())));
+        return event("service", HookFailures.EVENT_ACTION, service.getId(), attributes);
     }
 
     /** Describes one of {@code count} tasks. */

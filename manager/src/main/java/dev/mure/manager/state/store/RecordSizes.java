@@ -2,6 +2,7 @@ package dev.mure.manager.state.store;
 
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Domain;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -61,6 +62,10 @@ final class RecordSizes {
         int messages = container.getLabelsCount() + container.getMountsCount() + container.getSecretsCount()
                 + container.getConfigsCount() + container.getSysctlsCount() + task.getNetworksCount()
                 + task.getPortsCount() + revision.getSentFieldsCount();
+        for (LifecycleHook hook : task.getPreStopList()) {
+            strings += hook.getCommandCount() + hook.getEnvCount();
+            messages++;
+        }
         return REVISION + revision.getSerializedSize() + STRING * strings + MESSAGE * messages;
     }
 

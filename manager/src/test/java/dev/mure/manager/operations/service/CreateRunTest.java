@@ -48,6 +48,7 @@ class CreateRunTest {
                 .addLabels(Label.newBuilder().setKey("traefik.enable").setValue("true"))
                 .addMountsBuilder().setSource(data.replace(":ro", "")).setTarget("/data")
                 .setType(data.startsWith("/") ? Mount.Type.BIND : Mount.Type.VOLUME).setReadOnly(data.endsWith(":ro"));
+        spec.addPreStopBuilder().addCommand("hand-over");
         spec.addPortsBuilder().setTargetPort(80).setPublishedPort(8080).setMode(PortConfig.PublishMode.HOST);
         return cluster.commit(
                 Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("web").setNumber(1)
@@ -93,6 +94,7 @@ class CreateRunTest {
         assertThat(spec.getContainer().getLabelsList()).isEmpty();
         assertThat(spec.getContainer().getHostname()).isEmpty();
         assertThat(spec.getPortsList()).isEmpty();
+        assertThat(spec.getPreStopList()).isEmpty();
         assertThat(cluster.state().revision("r1", 1).orElseThrow().getImageDigest()).isEqualTo("sha256:abc");
         assertThat(cluster.state().service("r1").orElseThrow().getLabelsList()).isEmpty();
     }

@@ -19,6 +19,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
@@ -28,6 +29,7 @@ import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Mount;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PutImageRequest;
@@ -37,6 +39,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.StackVolume;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.Urgency;
@@ -83,6 +86,31 @@ class RestrictedDeploymentTest extends DeployerFixture {
         assertDenied("web:1", port(8080), "endpoint.ports");
         assertDenied("web:1", port(8081), "endpoint.");
         assertDenied("other:1", spec -> spec, "task.container.image");
+    }
+
+    @Test
+    void changesStopHooksButNotTheirUserOrPrivileges() throws RejectedException {
+        LifecycleHook plain = LifecycleHook.newBuilder().addCommand("flush").setDir("/data").addEnv("A=1").build();
+        LifecycleHook asRoot = LifecycleHook.newBuilder().addCommand("unmount").setUser("root").build();
+        shop.cluster.updateCluster(cluster -> cluster.setHostAccess(true));
+        shop.service("web", "web:1", hooks(asRoot)).deploySuccessfully();
+        List<Task> tasks = List.copyOf(shop.state().tasksOfService(shop.storedService("web").getId()));
+
+        assertDenied("web:1", hooks(), "task.pre_stop.user");
+        assertDenied("web:1", hooks(asRoot, asRoot), "task.pre_stop.user");
+        assertDenied("web:1", hooks(asRoot.toBuilder().setUser("admin").build()), "task.pre_stop.user");
+        assertDenied("web:1", hooks(asRoot.toBuilder().setPrivileged(true).build()), "task.pre_stop.privileged");
+
+        LifecycleHook edited = asRoot.toBuilder().addCommand("--all").build();
+        shop.service("web", "web:1", hooks(plain, edited));
+        assertThat(deployFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.state().tasksOfService(shop.storedService("web").getId())).isEqualTo(tasks)
+                .allSatisfy(task -> assertThat(ExpandedSpec.of(shop.state(), task).getPreStopList())
+                        .containsExactly(plain, edited));
+    }
+
+    private static UnaryOperator<ServiceSpec.Builder> hooks(LifecycleHook... hooks) {
+        return spec -> spec.setTask(spec.getTask().toBuilder().addAllPreStop(List.of(hooks)));
     }
 
     @Test

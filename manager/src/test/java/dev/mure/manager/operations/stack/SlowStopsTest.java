@@ -16,6 +16,7 @@ import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.Mount;
@@ -260,6 +261,25 @@ class SlowStopsTest {
         pass(34);
         assertThat(rollout().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
         assertThat(notes()).isEmpty();
+        pass(2);
+        assertThat(rollout().getState()).isEqualTo(ROLLOUT_STATE_PAUSED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stopHooksGetAnotherGracePeriod(boolean removedMeanwhile) throws Exception {
+        settings.getTaskBuilder().addPreStopBuilder().addCommand("hand-over");
+        worker("busy:1", 1).deploySuccessfully();
+        update("busy:2");
+        if (removedMeanwhile) {
+            shop.cluster.runningWith(stopping().getFirst(), ContainerStatus.newBuilder().setHooksBegun(true).build());
+            shop.updateManually("worker", spec -> spec.setTask(spec.getTask().toBuilder().clearPreStop()));
+        }
+        pass(40);
+        assertThat(notes()).singleElement().asString().contains("is killed in 20m0s at the latest");
+        shop.cluster.leaderChange();
+        pass(24);
+        assertThat(rollout().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
         pass(2);
         assertThat(rollout().getState()).isEqualTo(ROLLOUT_STATE_PAUSED);
     }

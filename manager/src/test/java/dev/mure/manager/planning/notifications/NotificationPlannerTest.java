@@ -81,6 +81,19 @@ class NotificationPlannerTest {
     }
 
     @Test
+    void aFailedStopHookIsOneEventAndItsOutputStaysInTheCluster() {
+        cluster.create("busy", 1).settle().update("v2").settle();
+        ContainerStatus.Builder failed = ContainerStatus.newBuilder().setStarted(true).setHooksBegun(true);
+        failed.getFailedHookBuilder().setNumber(1).setOutcome("exit code 2").setOutput("wrong password hunter2");
+
+        cluster.runningWith(cluster.oldest(1), failed.build()).shutDownWith(cluster.oldest(1), failed.build());
+
+        assertThat(notified.run(600)).isEmpty();
+        assertThat(cluster.events()).filteredOn(event -> event.getAction().equals("hook-failed")).singleElement()
+                .asString().contains("pre_stop hook 1: exit code 2: wrong password hunter2");
+    }
+
+    @Test
     void aDeadManagerNodeIsOneProblemWithItsTasks() {
         cluster.availability("n2", Node.Availability.DRAIN).create("v1", 20).settle();
         notified.managers = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of("n1", Instant.EPOCH),

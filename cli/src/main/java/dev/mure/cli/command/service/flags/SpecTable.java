@@ -8,6 +8,7 @@ import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.spec.host.DeviceText;
+import dev.mure.v1.LifecycleHook;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,6 +49,10 @@ public final class SpecTable {
             new FieldFlag("", "--gpus", "GPUS",
                     "GPUs that the containers can use: all, a count, device=ID[,ID], or none." + NEEDS_HOST_ACCESS,
                     "task.container.device_requests", SpecTable::parseGpus),
+            new FieldFlag("", "--pre-stop", "COMMAND",
+                    "Command to run in a task before its stop signal, without a shell, for at most one more grace"
+                            + " period. Replaces all hooks; '' = none.",
+                    "task.pre_stop", SpecTable::parseHook),
             FieldFlag.of("--stop-signal", "SIGNAL", "Signal to stop a task, for example SIGTERM.",
                     "task.container.stop_signal"),
             FieldFlag.of("--stop-grace-period", "DURATION", "Time between the stop signal and SIGKILL. Default 10s.",
@@ -205,6 +210,11 @@ public final class SpecTable {
 
     private static Object parseCommand(Flags flags, String name, FieldDescriptor field) {
         return Flags.parse(name, String.valueOf(flags.value(name)), ShellWords::split);
+    }
+
+    private static Object parseHook(Flags flags, String name, FieldDescriptor field) {
+        List<String> command = Flags.parse(name, String.valueOf(flags.value(name)), ShellWords::split);
+        return command.isEmpty() ? List.of() : List.of(LifecycleHook.newBuilder().addAllCommand(command).build());
     }
 
     private static Object parseGpus(Flags flags, String name, FieldDescriptor field) {

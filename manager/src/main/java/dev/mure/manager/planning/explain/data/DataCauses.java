@@ -276,7 +276,7 @@ public final class DataCauses {
         StringBuilder start = new StringBuilder("mure service scale");
         long stopMillis = 0;
         for (Service service : others) {
-            stopMillis = Math.max(stopMillis, TaskStop.overdueMillis(state, service.getId(), service.getRevision()));
+            stopMillis = Math.max(stopMillis, TaskStop.overdueMillis(state, service));
             stop.append(' ').append(service.getName()).append("=0");
             start.append(' ').append(service.getName()).append('=').append(service.getReplicated().getReplicas());
         }

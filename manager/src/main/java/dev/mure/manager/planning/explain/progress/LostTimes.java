@@ -4,6 +4,7 @@ import dev.mure.manager.state.events.TaskKills;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.LostTime;
 import dev.mure.v1.Revision;
@@ -11,7 +12,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.Task;
 import java.util.Optional;
 
-/** Finds the kills and waits of a completed rollout that the user can avoid, from the tasks that the state retains. */
+/** Finds the kills, failed hooks and waits of a completed rollout that the user can avoid, from the tasks that the state retains. */
 public final class LostTimes {
 
     /** A user who has set a shorter grace period expects the kill. */
@@ -27,21 +28,27 @@ public final class LostTimes {
         }
         long stopMillis = 0;
         long checkMillis = 0;
+        LostTime.Builder lost = LostTime.newBuilder();
         for (Task task : state.tasksOfService(rollout.getServiceId())) {
+            ContainerStatus container = task.getStatus().getContainer();
             if (task.getRevision() == rollout.getToRevision()) {
                 if (task.getStatus().getRunningClockMillis() >= rollout.getStartedClockMillis()) {
-                    checkMillis = Math.max(checkMillis, task.getStatus().getContainer().getHealthCheckWaitMillis());
+                    checkMillis = Math.max(checkMillis, container.getHealthCheckWaitMillis());
                 }
-            } else if (TaskKills.wasKilled(task)
-                    && task.getStatus().getClockMillis() >= rollout.getStartedClockMillis()) {
-                stopMillis = Math.max(stopMillis, expiredGraceMillis(task));
+            } else if (task.getStatus().getClockMillis() >= rollout.getStartedClockMillis()) {
+                if (TaskKills.wasKilled(task)) {
+                    stopMillis = Math.max(stopMillis, expiredGraceMillis(task));
+                }
+                if (container.hasFailedHook()) {
+                    lost.setFailedHook(container.getFailedHook());
+                }
             }
         }
-        if (stopMillis == 0 && checkMillis == 0) {
+        if (stopMillis == 0 && checkMillis == 0 && !lost.hasFailedHook()) {
             return Optional.empty();
         }
         HealthConfig health = spec(state, rollout.getServiceId(), rollout.getToRevision()).getHealth();
-        return Optional.of(LostTime.newBuilder().setStopGraceMillis(stopMillis).setHealthCheckWaitMillis(checkMillis)
+        return Optional.of(lost.setStopGraceMillis(stopMillis).setHealthCheckWaitMillis(checkMillis)
                 .setLongStartInterval(StateTime.millis(health.getStartInterval()) > DEFAULT_START_INTERVAL_MILLIS)
                 .build());
     }

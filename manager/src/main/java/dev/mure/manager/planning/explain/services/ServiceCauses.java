@@ -73,7 +73,7 @@ public final class ServiceCauses {
         List<Task> overdue = state.tasksOfService(service.getId())
                 .stream()
                 .filter(task -> !TaskStates.isTerminal(task)
-                        && elapsed >= TaskStop.overdueMillis(state, service.getId(), task.getRevision()))
+                        && elapsed >= TaskStop.overdueMillis(state, task))
                 .toList();
         return overdue.isEmpty() ? Optional.empty() : Optional.of(removalHeldUp(service, overdue));
     }

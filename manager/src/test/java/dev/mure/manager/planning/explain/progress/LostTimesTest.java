@@ -43,6 +43,15 @@ class LostTimesTest {
         assertThat(LostTimes.of(state, rollout("START_FIRST", 50).toBuilder().clearCompletedAt().build())).isEmpty();
     }
 
+    @Test
+    void namesAHookThatHasFailedInTheRollout() throws Exception {
+        ClusterState state = state("", 1, "state: TASK_STATE_SHUTDOWN container { failed_hook { number: 2 } }");
+
+        assertThat(LostTimes.of(state, rollout("STOP_FIRST", 50))).map(lost -> lost.getFailedHook().getNumber())
+                .contains(2);
+        assertThat(LostTimes.of(state, rollout("STOP_FIRST", 150))).isEmpty();
+    }
+
     private static Rollout rollout(String order, long started) throws Exception {
         return TextFormat.parse("""
                 service_id: 'web' to_revision: 2 started_clock_millis: %d completed_at {} slots { slot: 1 order: %s }

@@ -21,6 +21,7 @@ function TaskRow({ view, stack, used, onShowLog }) {
   const name = taskName(view);
   // A starting task's container runs already, and waits for its health check or its port.
   const lastCheck = status.container?.lastCheck;
+  const failedHook = status.container?.failedHook;
   const isRunning = (status.state === 'TASK_STATE_RUNNING' || status.state === 'TASK_STATE_STARTING') && !view.lost;
   return html`
     <tr data-task=${id} class=${view.cell ? '' : 'muted'}>
@@ -31,6 +32,7 @@ function TaskRow({ view, stack, used, onShowLog }) {
         ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
         ${(status.error || view.trouble) && html`<p class="error">${status.error || view.trouble}</p>`}
         ${lastCheck && html`<p class="muted">last check: ${joinNonEmpty([lastCheck.outcome, lastCheck.output], ': ')}</p>`}
+        ${failedHook && html`<p class="muted">pre_stop hook ${failedHook.number}: ${joinNonEmpty([failedHook.outcome, failedHook.output], ': ')}</p>`}
         ${status.container?.killedAfter && html`<p class="muted">${status.message}</p>`}
       </td>
       <td class="wide muted">${formatResources(used)}</td>

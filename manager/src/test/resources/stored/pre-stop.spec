@@ -1,0 +1,3 @@
+J"
+flush
+--allroot"/data*A=1

@@ -3,6 +3,7 @@ package dev.mure.agent.network;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.routes.TargetPortLookup;
 import dev.mure.node.AddressRange;
+import dev.mure.node.PortScopes;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.PortConfig.Protocol;
@@ -24,7 +25,8 @@ import java.util.stream.Stream;
 /**
  * Renders the node's nftables rules for published ports. Nearly all of them apply only while no agent is listening.
  *
- * @param open the published ports, each with the addresses to which it is restricted; none for all
+ * @param open the published ports, each with the addresses to which it is restricted; none for all, and
+ *     {@code 0.0.0.0} for those of IPv4
  * @param forwards the DNAT targets of those ports that have any
  * @param returnPath true if replies to client addresses that the agent used as its source are routed back to the agent
  */
@@ -84,6 +86,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
               meta mark set meta mark & %5$s
               meta l4proto tcp tcp flags & (syn | ack) != syn accept
               meta l4proto . th dport @open goto unheard
+              meta nfproto ipv4 meta l4proto . th dport @open_ipv4 goto unheard
               ip daddr . meta l4proto . th dport @open_at goto unheard; }
              chain unheard { jump listened
               iifname != "lo" meta nfproto ipv4 meta l4proto . th dport @led meta mark set meta mark | %1$s accept
@@ -167,8 +170,10 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
         boolean preservesClientAddress = false;
         for (Route route : routes.services().values()) {
             for (IngressPort port : route.getPortsList()) {
-                boolean allAddresses = port.getOnlyAt().isEmpty() && port.getPublishedPort() != DNS_PORT;
-                List<String> addresses = allAddresses ? List.of() : addresses(locator.hostAddresses(port.getOnlyAt()));
+                boolean allAddresses = PortScopes.coversIpv4(port.getOnlyAt()) && port.getPublishedPort() != DNS_PORT;
+                List<String> addresses = allAddresses
+                        ? Stream.of(port.getOnlyAt()).filter(PortScopes.ALL_IPV4::equals).toList()
+                        : addresses(locator.hostAddresses(port.getOnlyAt()));
                 if (allAddresses || !addresses.isEmpty()) {
                     open.put(Port.of(port), addresses);
                     findForward(routes, route, port, nodeId, mesh && allAddresses, locator)
@@ -267,7 +272,11 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
                 + set("open", PORT_TYPE, open.entrySet().stream()
                         .filter(port -> port.getValue().isEmpty())
                         .map(port -> port.getKey().toString()))
+                + set("open_ipv4", PORT_TYPE, open.entrySet().stream()
+                        .filter(port -> port.getValue().contains(PortScopes.ALL_IPV4))
+                        .map(port -> port.getKey().toString()))
                 + set("open_at", "ipv4_addr . " + PORT_TYPE, open.entrySet().stream()
+                        .filter(port -> !port.getValue().contains(PortScopes.ALL_IPV4))
                         .flatMap(port -> port.getValue().stream().map(address -> address + " . " + port.getKey())))
                 + set("led", PORT_TYPE, forwards.keySet().stream().map(Port::toString))
                 + set("held", "inet_service; flags timeout", open.keySet().stream()

@@ -47,6 +47,7 @@ import io.netty.util.NettyRuntime;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.spi.SelectorProvider;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -122,14 +123,15 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, tunnelDialer,
                 new MeshDialer(nodeId, this::routes),
                 new RemoteConnections(loops.next(), this::routes, nodeProbes));
-        TcpProxy tcpProxy =
-                new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
+        TcpProxy tcpProxy = new TcpProxy(loops,
+                binding -> new NioServerSocketChannel(SelectorProvider.provider(), binding.family()), loadBalancer,
+                taskDialer, connectionLimiter);
         UdpProxy udpProxy = new UdpProxy(loops, loadBalancer, taskDialer, flowLimiter);
         transparentLoops = TransparentDialer.isSupported()
                 ? Optional.of(TransparentDialer.newEventLoops(NettyRuntime.availableProcessors()))
                 : Optional.empty();
         TcpProxy transparentProxy = transparentLoops
-                .map(group -> new TcpProxy(group, EpollServerSocketChannel.class, loadBalancer,
+                .map(group -> new TcpProxy(group, binding -> new EpollServerSocketChannel(binding.family()), loadBalancer,
                         new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter))
                 .orElse(tcpProxy);
         createHttpProxy = () -> httpProxy =

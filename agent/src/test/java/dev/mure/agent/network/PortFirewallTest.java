@@ -70,6 +70,15 @@ class PortFirewallTest {
     }
 
     @Test
+    void forwardsAPortOfAllIpv4AddressesAndHoldsNoIpv6Client() throws InterruptedException {
+        PortFirewall firewall = of(true, WEB.toBuilder().setOnlyAt("0.0.0.0").build(), "node2");
+
+        assertThat(firewall.forwards()).isNotEmpty().isEqualTo(of(true, WEB, "node2").forwards());
+        assertThat(firewall.render().lines().filter(line -> line.startsWith(" set open") && line.contains("8080")))
+                .singleElement().asString().startsWith(" set open_ipv4 ");
+    }
+
+    @Test
     void prefersLocalTasks() throws InterruptedException {
         assertThat(of(true, WEB, "node1", "node2", "node1").forwards())
                 .isEqualTo(Map.of(TCP, forward(80, false, "172.17.0.2", "172.17.0.4")));

@@ -24,6 +24,7 @@ import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -539,6 +540,20 @@ class IngressProxyTest {
                             .endsWith(" (process " + ProcessHandle.current().pid() + ") has it")));
         }
         await().atMost(TIMEOUT).until(() -> local.proxy.closedPorts().isEmpty());
+    }
+
+    @Test
+    void theIpv4WildcardOpensNoIpv6Address() throws Exception {
+        InetAddress ipv6 = InetAddress.ofLiteral("::1");
+        assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null, "no IPv6");
+        for (ProxyPath path : proxyPaths().subList(1, 3)) {
+            IngressPort ipv4 = path.port().toBuilder().setOnlyAt("0.0.0.0").build();
+            local.publish(route(ipv4, local.addTask("a" + ipv4.getPublishedPort(), server("a").address())));
+
+            assertThat(request(connect(path.port()), "hello")).isEqualTo("a: hello");
+            assertThatExceptionOfType(ConnectException.class)
+                    .isThrownBy(() -> new Socket(ipv6, ipv4.getPublishedPort()).close());
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.mure.v1.CountRequests;
 import dev.mure.v1.RequestsCounted;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -20,6 +21,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.nio.channels.spi.SelectorProvider;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -55,8 +57,10 @@ public final class HttpProxy implements AutoCloseable {
     /** Creates the unbound channel of one of the two ports. */
     public ChannelFuture createListener(BindAddresses.Binding binding) {
         boolean tls = binding.port().number() == ports.https();
+        ChannelFactory<NioServerSocketChannel> channels =
+                () -> new NioServerSocketChannel(SelectorProvider.provider(), binding.family());
         return new ServerBootstrap().group(loops)
-                .channel(NioServerSocketChannel.class)
+                .channelFactory(channels)
                 .handler(new AcceptHandler())
                 .childOption(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .childHandler(new ChannelInitializer<Channel>() {

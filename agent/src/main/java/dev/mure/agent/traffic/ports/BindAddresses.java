@@ -1,6 +1,8 @@
 package dev.mure.agent.traffic.ports;
 
+import dev.mure.node.PortScopes;
 import dev.mure.v1.ClosedPort;
+import io.netty.channel.socket.SocketProtocolFamily;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Computes the addresses to bind for the published ports. Pure. */
 public final class BindAddresses {
@@ -68,7 +71,7 @@ public final class BindAddresses {
     /**
      * One port at one listen address.
      *
-     * @param address empty for all addresses
+     * @param address empty for all addresses of its {@linkplain #family family}
      */
     public record Binding(PublishedPort port, Optional<InetAddress> address) {
 
@@ -80,6 +83,11 @@ public final class BindAddresses {
             return address.map(InetAddress::getHostAddress).orElse("");
         }
 
+        /** Null for both families. Java's default socket accepts IPv6 even if it is bound to {@code 0.0.0.0}. */
+        public @Nullable SocketProtocolFamily family() {
+            return port.bindAddress().equals(PortScopes.ALL_IPV4) ? SocketProtocolFamily.INET : null;
+        }
+
         public InetSocketAddress socketAddress() {
             return address.map(item -> new InetSocketAddress(item, port.number()))
                     .orElseGet(() -> new InetSocketAddress(port.number()));
@@ -87,7 +95,7 @@ public final class BindAddresses {
 
         @Override
         public String toString() {
-            return port.bindAddress().isEmpty() && address.isPresent()
+            return PortScopes.coversIpv4(port.bindAddress()) && address.isPresent()
                     ? port + " at " + address.get().getHostAddress()
                     : port.toString();
         }
@@ -103,7 +111,7 @@ public final class BindAddresses {
         Map<String, List<InetAddress>> resolved = new HashMap<>();
         Set<Binding> desired = new HashSet<>();
         for (PublishedPort port : ports) {
-            if (port.bindAddress().isEmpty() && !needsPerAddressBinding(port)) {
+            if (PortScopes.coversIpv4(port.bindAddress()) && !needsPerAddressBinding(port)) {
                 desired.add(new Binding(port, Optional.empty()));
             } else {
                 resolved.computeIfAbsent(port.bindAddress(), addresses)

@@ -2,6 +2,8 @@ package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.network.NodeNetworks;
 import dev.mure.agent.network.PortRules;
+import dev.mure.node.PortScopes;
+import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -27,11 +29,14 @@ public final class LocalAddresses {
 
     /**
      * Resolves an IP address or an interface name to this host's addresses; to none if it does not belong to this host.
-     * An empty string resolves to all addresses.
+     * An empty string resolves to all addresses, and {@code 0.0.0.0} to those of IPv4.
      */
     public static List<InetAddress> of(String addressOrInterface) {
         if (addressOrInterface.isEmpty()) {
             return all();
+        }
+        if (addressOrInterface.equals(PortScopes.ALL_IPV4)) {
+            return all().stream().filter(Inet4Address.class::isInstance).toList();
         }
         try {
             InetAddress address = InetAddress.ofLiteral(addressOrInterface);

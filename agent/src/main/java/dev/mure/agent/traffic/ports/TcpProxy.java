@@ -9,6 +9,7 @@ import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.RouteTarget;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -19,6 +20,7 @@ import io.netty.channel.socket.ServerSocketChannel;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Proxies TCP connections from published ports to tasks. Nothing is read from a client until a task has accepted, so a
@@ -37,27 +39,28 @@ public final class TcpProxy {
     }
 
     private final EventLoopGroup loops;
-    private final Class<? extends ServerSocketChannel> serverChannelType;
+    private final Function<Binding, ServerSocketChannel> serverChannels;
     private final LoadBalancer loadBalancer;
     private final Dialer dialer;
     private final ConnectionLimiter connectionLimiter;
 
     /**
-     * @param serverChannelType must match the transport of the event loops
+     * @param serverChannels creates a channel, which must match the transport of the event loops
      */
-    public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> serverChannelType,
+    public TcpProxy(EventLoopGroup loops, Function<Binding, ServerSocketChannel> serverChannels,
             LoadBalancer loadBalancer, Dialer dialer,
             ConnectionLimiter connectionLimiter) {
         this.loops = loops;
-        this.serverChannelType = serverChannelType;
+        this.serverChannels = serverChannels;
         this.loadBalancer = loadBalancer;
         this.dialer = dialer;
         this.connectionLimiter = connectionLimiter;
     }
 
     public ChannelFuture createListener(Binding binding) {
+        ChannelFactory<ServerSocketChannel> channels = () -> serverChannels.apply(binding);
         return new ServerBootstrap().group(loops)
-                .channel(serverChannelType)
+                .channelFactory(channels)
                 .handler(new AcceptHandler(binding.port()))
                 .childOption(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .childOption(ChannelOption.AUTO_READ, false)

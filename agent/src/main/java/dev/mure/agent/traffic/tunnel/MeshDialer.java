@@ -7,6 +7,7 @@ import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.SourcePorts;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.node.AddressRange;
+import dev.mure.node.PortScopes;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.PortConfig.Protocol;
@@ -95,14 +96,14 @@ public final class MeshDialer {
                         .findFirst());
     }
 
-    /** Returns a published TCP port of the task that nodes open on all their addresses. */
+    /** Returns a published TCP port of the task that nodes open on all their IPv4 addresses. */
     private static Optional<Integer> publishedPort(RouteTable table, RouteTarget target, int port) {
         return table.services().values().stream()
                 .filter(route -> tasks(route).anyMatch(task -> task.getTaskId().equals(target.getTaskId())))
                 .flatMap(route -> route.getPortsList().stream())
                 .filter(ingress -> TargetPortLookup.of(target, ingress) == port
                         && ingress.getProtocol() != Protocol.UDP
-                        && ingress.getOnlyAt().isEmpty() && !ingress.getClientAddressKept())
+                        && PortScopes.coversIpv4(ingress.getOnlyAt()) && !ingress.getClientAddressKept())
                 .map(IngressPort::getPublishedPort)
                 .findFirst();
     }

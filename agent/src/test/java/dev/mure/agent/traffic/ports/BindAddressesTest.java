@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.PortConfig;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,15 @@ class BindAddressesTest {
                 new Binding(dns, Optional.of(LOOPBACK)), new Binding(dns, Optional.of(LAN)),
                 new Binding(local, Optional.of(LOOPBACK)));
         assertThat(new Binding(udp, Optional.of(LAN))).hasToString("514/udp at 10.0.0.1");
+    }
+
+    @Test
+    void bindsAUdpPortOfTheIpv4WildcardToEachIpv4Address() {
+        PublishedPort udp = new PublishedPort(PortConfig.Protocol.UDP, "0.0.0.0", 514, false);
+
+        assertThat(BindAddresses.desiredBindings(Set.of(udp), LocalAddresses::of))
+                .map(binding -> binding.socketAddress().getAddress()).contains(LOOPBACK)
+                .allMatch(address -> address instanceof Inet4Address && !address.isAnyLocalAddress());
     }
 
     private static PublishedPort tcp(String onlyAt, int number) {

@@ -95,7 +95,7 @@ class DomainTargetsIT {
         deploy("api");
         mure("service update --domain-add a.test:80,tls=off,allow=192.0.2.0/24 shop_api").succeeded();
         CommandWaits.awaiting("the domain is closed").until(() -> !PacedLoad.succeeds("a.test", cluster.httpPort()));
-        String removal = "service update --domain-add a.test:80,tls=off shop_web";
+        String removal = "service update --domain-add a.test:80,tls=off,allow=none shop_web";
 
         CliResult rollback = mure("stack rollback shop");
 

@@ -76,6 +76,12 @@ class DomainFlagsTest extends TestWithManager {
     @ParameterizedTest(name = "{0}, then {1}")
     @CsvSource(delimiter = '|', textBlock = """
             --domain a.test:80,sticky | --domain-add A.test:81        | --domain a.test:81
+            --domain a.test:80,allow=10.1.0.0/16,basic-auth=pw | --domain-add a.test:81,compress | --domain a.test:81,compress,allow=10.1.0.0/16,basic-auth=pw
+            --domain a.test:80,allow=10.1.0.0/16,basic-auth=pw | --domain-rm a.test --domain-add a.test:81 | --domain a.test:81,allow=10.1.0.0/16,basic-auth=pw
+            --domain a.test:80,allow=10.1.0.0/16,basic-auth=pw | --domain-add a.test:80,allow=10.2.0.0/16 | --domain a.test:80,allow=10.2.0.0/16,basic-auth=pw
+            --domain a.test:80,allow=10.1.0.0/16,basic-auth=pw | --domain-add a.test:80,allow=none | --domain a.test:80,basic-auth=pw
+            --domain a.test:80,allow=10.1.0.0/16,basic-auth=pw | --domain-add a.test:80,basic-auth=none | --domain a.test:80,allow=10.1.0.0/16
+            -l mure.domain.1=a.test:80,basic-auth=pw | --label-rm mure.domain.1 --domain-add a.test:81 | --domain a.test:81,basic-auth=pw
             --domain a.test:80        | --domain-add a.test/api:81    | --domain a.test/api:81 --domain a.test:80
             --domain a.test:80 --domain a.test/api:81 | --domain-rm A.test/api/ | --domain a.test:80
             --domain a.test:80 --domain a.test/api:81 | --domain-rm a.test:80   | --domain a.test/api:81

@@ -22,6 +22,9 @@ public final class DomainText {
     public static final String EXPECTED = "NAME[/PATH]:PORT such as shop.example.com:8080, or name=NAME with"
             + " target=PORT or redirect=NAME";
 
+    /** The value of {@code allow} or {@code basic-auth} with which {@code --domain-add} removes that protection. */
+    public static final String NONE = "none";
+
     private static final String EXPECTED_KEYS = "only the keys name, target, path, tls, certificate, protocol,"
             + " redirect, basic-auth, allow-preflight, allow, compress, strip-path, header, http1-only, sticky,"
             + " timeout and access-log";

@@ -75,6 +75,12 @@ public record ProtectionChange(String name, String path, Domain before, Domain a
         return String.join(",", options);
     }
 
+    /** Returns the options with which {@code --domain-add} gives up what is lost, each after a comma. */
+    public String removalOptions() {
+        return (losesPassword() ? ",basic-auth=" + DomainText.NONE : "")
+                + (losesAllow() ? ",allow=" + DomainText.NONE : "");
+    }
+
     public String warning() {
         return "domain " + address() + " loses its protection and is still served: unless that is intended, give it "
                 + lostOptions() + " again";

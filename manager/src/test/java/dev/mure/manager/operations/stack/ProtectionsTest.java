@@ -116,7 +116,7 @@ class ProtectionsTest extends DeployerFixture {
 
         assertThat(shop.rollBackTo(1).getWarningsList()).containsExactly(
                 "domain a.test keeps allow=10.0.0.0/8: an admin can remove that with:"
-                        + " mure service update --domain-add a.test:1,tls=off shop_web",
+                        + " mure service update --domain-add a.test:1,tls=off,allow=none shop_web",
                 "domain a.test/admin keeps basic-auth=users: an admin can remove that with:"
                         + " mure service update --domain-rm a.test/admin shop_web");
     }

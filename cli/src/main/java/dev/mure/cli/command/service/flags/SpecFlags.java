@@ -240,6 +240,7 @@ public final class SpecFlags {
         ServiceSpec.Builder spec = VolumeElsewhereLabel.unapply(DomainLabels.unapply(current)).toBuilder();
         apply(flags, spec);
         SpecTable.LISTS.forEach(list -> list.apply(flags, spec, environment));
+        DomainEdits.keepProtections(flags, current, spec);
         TaskSpec.Builder task = spec.getTaskBuilder();
         if (flags.isSet("--force")) {
             task.setForceUpdate(task.getForceUpdate() + 1);

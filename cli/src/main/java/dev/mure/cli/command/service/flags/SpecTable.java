@@ -179,7 +179,8 @@ public final class SpecTable {
                             + " redirect=NAME. Other keys, after either form: path, tls=auto|internal|off,"
                             + " certificate=SECRET, protocol=http|h2c, basic-auth=SECRET, allow-preflight, sticky,"
                             + " timeout, access-log, http1-only, allow=CIDR, compress, strip-path, header=NAME:VALUE."
-                            + " It replaces a domain of the same name and path, so repeat the keys that should stay.",
+                            + " --domain-add replaces a domain of the same name and path, but keeps its allow list and"
+                            + " password unless you give new ones, allow=none or basic-auth=none.",
                     "endpoint.domains", new DomainEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network attachment",
                     "Its name, or name=NETWORK,alias=NAME to give the service an alias there; host uses the node's"

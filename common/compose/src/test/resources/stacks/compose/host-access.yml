@@ -13,7 +13,6 @@
 # lacks: service:agent
 # warns: services.trainer.pid: has no effect: only host is supported
 # warns: services.trainer.ipc: has no effect: tasks share no namespace with other containers
-# warns: security_opt: has no effect: use no-new-privileges
 # warns: selinux: has no effect: a volume is labelled for all containers
 services:
   agent:
@@ -36,7 +35,6 @@ services:
     image: trainer:1
     pid: service:agent
     ipc: service:agent
-    security_opt: ["credentialspec=file://a.json"]
     gpus: [{driver: nvidia, count: 2}]
     deploy:
       resources:

@@ -1,13 +1,9 @@
 # has: restart { condition: ON_FAILURE max_attempts: 4 }
 # has: restart { condition: NONE delay { } max_attempts: 3 window { seconds: 120 } }
-# warns: services.never.restart: has no effect: the service is restarted whenever it exits; if it is meant to exit, write "restart: on-failure"
 services:
   short:
     image: app:1
     restart: on-failure:4
-  never:
-    image: app:1
-    restart: "no"
   both:
     image: app:1
     restart: always

@@ -3,10 +3,12 @@ package dev.mure.manager;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.protobuf.ByteString;
 import dev.mure.backup.BackupReader;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.UnknownFields;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
+import dev.mure.manager.operations.object.DeployedContent;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.images.ImageCopies;
@@ -54,6 +56,7 @@ import dev.mure.v1.Event;
 import dev.mure.v1.ExcludedCopy;
 import dev.mure.v1.ExplainPending;
 import dev.mure.v1.FailureHistory;
+import dev.mure.v1.FileVersion;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
@@ -518,6 +521,13 @@ class ManagerStoredFormatsTest {
                 InputStream revision = resource("sharing.revision")) {
             assertThat(Service.parseFrom(service).getShareVolumes()).isTrue();
             assertThat(Revision.parseFrom(revision).getReplicasShareData()).isTrue();
+        }
+    }
+
+    @Test
+    void readsWhichContentAnUpdatedConfigWasDeployedWith() throws Exception {
+        try (InputStream version = resource("updated-config.version")) {
+            assertThat(DeployedContent.matches(FileVersion.parseFrom(version), ByteString.copyFromUtf8("one"))).isTrue();
         }
     }
 

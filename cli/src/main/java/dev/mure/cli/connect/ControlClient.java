@@ -16,6 +16,7 @@ import dev.mure.client.transport.ManagerRing;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.client.transport.RpcException;
+import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
@@ -27,6 +28,7 @@ import dev.mure.v1.ManagerStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -188,6 +190,11 @@ public final class ControlClient {
         return (R) prototype.getParserForType().parseFrom(bytes);
     }
 
+    /** True unless the leader is known to lack the feature. */
+    public boolean leaderSupports(Feature feature) {
+        return findOlderManager(feature.level(), ManagerStatus::getLeader).isEmpty();
+    }
+
     /** An older leader would silently ignore unknown fields. A newer leader checks the other managers itself. */
     private void requireLeaderSupports(Message request) {
         requireSupport(request, ManagerStatus::getLeader);
@@ -201,15 +208,18 @@ public final class ControlClient {
     private void requireSupport(Message request, Predicate<ManagerStatus> mayServe) {
         NewFields required = NewFields.of(request);
         if (required.level() > FeatureLevel.FIRST) {
-            GetSwarmStatusResponse swarm =
-                    call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
-            for (ManagerStatus manager : swarm.getManagersList()) {
-                if (mayServe.test(manager) && FeatureLevel.of(manager.getFeatureLevel()) < required.level()) {
-                    throw new CommandException(ExitCode.FAILURE,
-                            required.summary() + ": needs a newer version on " + manager.getNodeName());
-                }
-            }
+            findOlderManager(required.level(), mayServe).ifPresent(manager -> {
+                throw new CommandException(ExitCode.FAILURE,
+                        required.summary() + ": needs a newer version on " + manager.getNodeName());
+            });
         }
+    }
+
+    private Optional<ManagerStatus> findOlderManager(int level, Predicate<ManagerStatus> mayServe) {
+        return call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance())
+                .getManagersList().stream()
+                .filter(manager -> mayServe.test(manager) && FeatureLevel.of(manager.getFeatureLevel()) < level)
+                .findFirst();
     }
 
     private ByteString send(String method, String codec, ByteString request, boolean write, RetryBudget budget) {

@@ -47,7 +47,7 @@ public final class ComposeProject {
     /** Placeholder for the stack name when the files specify none. */
     private static final String PLACEHOLDER_NAME = "STACK";
     /** Stands in for omitted content during validation, which rejects an empty secret or config. */
-    private static final ByteString PLACEHOLDER_CONTENT = ByteString.copyFromUtf8("-");
+    private static final ByteString PLACEHOLDER_CONTENT = ByteString.copyFromUtf8("(omitted content)");
     /** Matches the prefix of a manager's message about a service and, optionally, one of its ports. */
     private static final Pattern SERVICE_MESSAGE_PREFIX =
             Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
@@ -141,14 +141,14 @@ public final class ComposeProject {
         }
         if (input.interpolate()) {
             // Run only to collect warnings, which do not depend on the stack name.
-            StackSpec _ = project.reader(PLACEHOLDER_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
+            StackSpec _ = project.reader(PLACEHOLDER_NAME, errors.copy()).read((_, _) -> ByteString.EMPTY);
         }
         return project;
     }
 
     /**
-     * Makes this project return stacks without the content of their secrets and configs, whose files and variables then
-     * need not exist. Builds still read their secrets.
+     * Makes this project return stacks without the content of their secrets, and of the configs whose file or variable
+     * does not exist. Builds still read their secrets.
      */
     public ComposeProject omitFileContent() {
         omitsFileContent = true;
@@ -167,7 +167,7 @@ public final class ComposeProject {
     public String config() {
         ErrorCollector allErrors = errors.copy();
         if (context.interpolates()) {
-            StackSpec _ = reader(PLACEHOLDER_NAME, allErrors).read(_ -> ByteString.EMPTY);
+            StackSpec _ = reader(PLACEHOLDER_NAME, allErrors).read((_, _) -> ByteString.EMPTY);
         }
         allErrors.throwIfAny();
         YamlValue services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
@@ -219,18 +219,23 @@ public final class ComposeProject {
     /** Returns the spec of the stack, validated by the given checks instead of the managers' rules. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
         StackReader reader = reader(name, errors.copy());
-        StackSpec stack = reader.read(file -> omitsFileContent
-                ? PLACEHOLDER_CONTENT
-                : SecretAndConfigKeys.readContent(file, loader.contextOf(file, context)));
+        StackSpec stack = reader.read(this::readContent);
         checks.accept(reader, stack);
         reader.errors().throwIfAny();
-        return omitsFileContent ? withoutFileContent(stack) : stack;
+        return omitsFileContent ? withoutPlaceholders(stack) : stack;
     }
 
-    private static StackSpec withoutFileContent(StackSpec stack) {
+    private ByteString readContent(String section, YamlValue declaration) {
+        ReadContext origin = loader.contextOf(declaration, context);
+        boolean omitted = omitsFileContent && (section.equals(SecretAndConfigKeys.SECRETS)
+                || !SecretAndConfigKeys.hasContent(declaration, origin));
+        return omitted ? PLACEHOLDER_CONTENT : SecretAndConfigKeys.readContent(declaration, origin);
+    }
+
+    private static StackSpec withoutPlaceholders(StackSpec stack) {
         StackSpec.Builder builder = stack.toBuilder();
-        builder.getSecretsBuilderList().forEach(StackFile.Builder::clearData);
-        builder.getConfigsBuilderList().forEach(StackFile.Builder::clearData);
+        Stream.concat(builder.getSecretsBuilderList().stream(), builder.getConfigsBuilderList().stream())
+                .filter(file -> file.getData().equals(PLACEHOLDER_CONTENT)).forEach(StackFile.Builder::clearData);
         return builder.build();
     }
 

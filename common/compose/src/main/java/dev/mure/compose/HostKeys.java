@@ -23,7 +23,7 @@ final class HostKeys {
     static final ValueSyntax PID = namespaceMode("only host is supported", "host");
     static final ValueSyntax IPC = namespaceMode("tasks share no namespace with other containers", "host", "private",
             "shareable", "none");
-    static final ValueSyntax SECURITY_OPTIONS = securityOptions();
+    static final ValueSyntax SECURITY_OPTIONS = CommonSyntaxes.list(HostKeys::readSecurityOption);
     static final ValueSyntax DEVICES = CommonSyntaxes.list(DEVICE.withPreprocessor(HostKeys::deviceToLongForm),
             device -> List.of(device.get("target").textOr(device.get("source").text())));
     static final ValueSyntax DEVICE_REQUESTS = CommonSyntaxes.list(DEVICE_REQUEST);
@@ -79,11 +79,11 @@ final class HostKeys {
         };
     }
 
-    private static ValueSyntax securityOptions() {
-        ValueSyntax list = CommonSyntaxes.list(HostKeys::readSecurityOption);
-        ValueSyntax supported = (value, context) -> value
-                .withContent(list.read(value, context).items().stream().filter(YamlValue::isPresent).toList());
-        return supported.withMerge(list::merge);
+    static void rejectUserNamespace(YamlValue mode) {
+        if (!mode.text().isEmpty()) {
+            throw mode.error("a task cannot choose its user namespace: delete the key; the engine's userns-remap"
+                    + " applies to all tasks of a node");
+        }
     }
 
     /** Replaces the path of a seccomp profile with its content, because the nodes do not have the file. */
@@ -101,8 +101,7 @@ final class HostKeys {
             return option.withContent(profile);
         }
         if (!SecurityOptions.isValid(option.text())) {
-            context.warnings().addNoEffect(option, "use " + SecurityOptions.EXPECTED);
-            return option.withNull();
+            throw option.error("cannot be applied: delete the option, or use " + SecurityOptions.EXPECTED);
         }
         return option.withContent(SecurityOptions.normalize(option.text()));
     }

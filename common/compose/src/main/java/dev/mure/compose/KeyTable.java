@@ -17,8 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -33,7 +31,7 @@ final class KeyTable implements ValueSyntax {
     private final Map<String, ValueSyntax> syntaxes = new LinkedHashMap<>();
     private final Map<String, List<FieldDescriptor>> paths = new LinkedHashMap<>();
     private final Set<String> aliases = new HashSet<>();
-    private final Map<String, Function<YamlValue, String>> ignoreReasons = new HashMap<>();
+    private final Map<String, String> ignoreReasons = new HashMap<>();
     private boolean keepsUnknownKeys;
 
     KeyTable(Descriptor type) {
@@ -78,13 +76,8 @@ final class KeyTable implements ValueSyntax {
 
     /** Adds keys that are accepted but ignored with a warning. */
     KeyTable ignore(String reason, String... keys) {
-        return ignore((_, _) -> reason, List.of(keys));
-    }
-
-    /** Adds ignored keys whose warning depends on the key and its value. */
-    KeyTable ignore(BiFunction<String, YamlValue, String> reason, List<String> keys) {
         for (String key : keys) {
-            ignoreReasons.put(key, value -> reason.apply(key, value));
+            ignoreReasons.put(key, reason);
             key(key, CommonSyntaxes.ANY);
         }
         return this;
@@ -185,9 +178,9 @@ final class KeyTable implements ValueSyntax {
     /** Warns about ignored keys, except those set to {@code false}, which request nothing. */
     void warnAboutIgnored(YamlValue mapping, WarningCollector warnings) {
         mapping.entries().forEach((key, value) -> {
-            Function<YamlValue, String> reason = ignoreReasons.get(key);
+            String reason = ignoreReasons.get(key);
             if (reason != null && !(value.isScalar() && value.text().equals("false"))) {
-                warnings.addNoEffect(value, reason.apply(value));
+                warnings.addNoEffect(value, reason);
             }
         });
     }

@@ -145,9 +145,10 @@ final class MountKeys {
                 case "private", "rprivate", "shared", "rshared", "slave", "rslave" ->
                         mount.with("bind", mount.get("bind").with("propagation", option));
                 case "cached", "delegated", "consistent" -> mount;
-                case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
-                    warnings.add(text.location(),
-                            "the option " + option + " has no effect" + IsolationWarnings.mountOption(option));
+                case "noexec", "nosuid", "nodev" -> throw text.error(option + " cannot be applied to this mount:"
+                        + " delete the option, or mount the file system with it on the nodes");
+                case "exec", "noatime" -> {
+                    warnings.add(text.location(), "the option " + option + " has no effect");
                     yield mount;
                 }
                 default -> throw text
@@ -158,6 +159,10 @@ final class MountKeys {
     }
 
     static List<Mount> of(YamlValue service, StackNamespace namespace) {
+        if (!service.get("volumes_from").items().isEmpty()) {
+            throw service.get("volumes_from").error("a task cannot use another container's mounts: delete the key,"
+                    + " and list the volumes that both need under volumes");
+        }
         List<YamlValue> mounts = new ArrayList<>(service.get("volumes").items());
         Map<String, YamlValue> tmpfsByTarget = new LinkedHashMap<>();
         YamlValue shmSize = service.get("shm_size");

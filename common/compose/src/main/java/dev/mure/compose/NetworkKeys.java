@@ -1,6 +1,7 @@
 package dev.mure.compose;
 
 import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.WarningCollector;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.spec.BuiltInNetworks;
@@ -60,8 +61,12 @@ final class NetworkKeys {
             }
             return List.of(NetworkAttachment.newBuilder().setTarget(mode).build());
         }
+        if (mode.startsWith("service:") || mode.startsWith("container:")) {
+            throw service.get("network_mode").error("a task cannot use another container's network, or a VPN there:"
+                    + " delete the key to give it a network of its own, or run both programs in one container");
+        }
         if (!mode.isEmpty()) {
-            namespace.warnings().addNoEffect(service.get("network_mode"), IsolationWarnings.networkMode(mode));
+            namespace.warnings().addNoEffect(service.get("network_mode"), "only host and none are supported");
         }
         Map<String, YamlValue> attached = networks.entries().isEmpty() ? Map.of(DEFAULT, networks) : networks.entries();
         return attached.entrySet().stream()
@@ -74,6 +79,10 @@ final class NetworkKeys {
         YamlValue network = key.equals(DEFAULT)
                 ? namespace.document().get("networks").get(DEFAULT)
                 : namespace.lookUp("networks", value.withContent(key));
+        if (StackNamespace.isExternal(network) && Scalars.parseBoolean(network.get("internal"))) {
+            throw network.get("internal").error("an external network is used as it is: delete the key, and create"
+                    + " the network with 'mure network create --internal' unless it is internal already");
+        }
         NetworkAttachment.Builder attachment =
                 ATTACHMENT.fill(value, NetworkAttachment.newBuilder(), namespace.warnings())
                         .setTarget(namespace.fullName(key, network));

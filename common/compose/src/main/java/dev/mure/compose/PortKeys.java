@@ -9,7 +9,6 @@ import dev.mure.docker.PortText;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -31,7 +30,8 @@ final class PortKeys {
                             list.mapItems(port -> port.withContent(expand(port, context).toList())).items().stream()
                                     .flatMap(ports -> ports.items().stream()).toList()));
 
-    private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::");
+    /** A port at this address accepts IPv4 too, like one without an address. */
+    private static final String ALL_ADDRESSES = "::";
 
     private PortKeys() {}
 
@@ -65,7 +65,7 @@ final class PortKeys {
         YamlValue port =
                 withPortNumbers(empty, entry).with("protocol", DockerText.of(entry.protocol())).with("mode",
                         entry.mode());
-        port = entry.onlyAt().isEmpty() || ANY_ADDRESS.contains(entry.onlyAt())
+        port = entry.onlyAt().isEmpty() || entry.onlyAt().equals(ALL_ADDRESSES)
                 ? port
                 : port.with("host_ip", entry.onlyAt());
         return entry.clientAddressKept()
@@ -88,13 +88,13 @@ final class PortKeys {
     static PortEntry read(YamlValue value, WarningCollector warnings) {
         IngressPort.Builder port =
                 KEYS.fill(value, IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP), warnings);
-        if (ANY_ADDRESS.contains(port.getOnlyAt())) {
+        if (port.getOnlyAt().equals(ALL_ADDRESSES)) {
             port.clearOnlyAt();
         }
         MureExtension.apply(value.get(MureExtension.KEY), port);
         boolean ingress = !value.get("mode").text().equals("host");
         if (!ingress && (!port.getOnlyAt().isEmpty() || port.getClientAddressKept())) {
-            throw value.error("host_ip and client_address_kept can't be used with mode: host: leave out the mode");
+            throw value.error("host_ip and client_address_kept can't be used with mode: host: delete them, or the mode");
         }
         return new PortEntry(ingress, port.getProtocol(), port.getTargetPort(), port.getPublishedPort(),
                 port.getOnlyAt(), port.getClientAddressKept());

@@ -8,10 +8,11 @@ import dev.mure.v1.ConfigReference;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.StackFile;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Reads the {@code secrets} and {@code configs} keys, both of a service and at the top level. */
@@ -81,7 +82,7 @@ final class SecretAndConfigKeys {
 
     /** Returns the secrets or configs that the stack owns. */
     static List<StackFile> ownedFiles(String section, StackNamespace namespace,
-            Function<YamlValue, ByteString> contentReader,
+            BiFunction<String, YamlValue, ByteString> contentReader,
             ErrorCollector errors) {
         Map<String, StackFile> files = new TreeMap<>();
         namespace.document().get(section).entries().forEach((key, value) -> errors.run(() -> {
@@ -95,7 +96,7 @@ final class SecretAndConfigKeys {
             if (!external) {
                 StackFile.Builder file =
                         CONFIG.fill(namespace.withStackLabel(value), StackFile.newBuilder(), namespace.warnings())
-                                .setName(namespace.fullName(key, value)).setData(contentReader.apply(value));
+                                .setName(namespace.fullName(key, value)).setData(contentReader.apply(section, value));
                 if (files.put(file.getName(),
                         MureExtension.apply(value.get(MureExtension.KEY), file).build()) != null) {
                     throw value
@@ -104,6 +105,16 @@ final class SecretAndConfigKeys {
             }
         }));
         return List.copyOf(files.values());
+    }
+
+    /** True if the declaration's file exists, its variable is set, or it has the content itself. */
+    static boolean hasContent(YamlValue declaration, ReadContext context) {
+        if (declaration.has("file")) {
+            return Files.exists(context.resolvePath(declaration.getRequired("file")));
+        }
+        return declaration.has("environment")
+                ? context.variable(declaration.get("environment").text()).isPresent()
+                : declaration.has("content");
     }
 
     static ByteString readContent(YamlValue declaration, ReadContext context) {

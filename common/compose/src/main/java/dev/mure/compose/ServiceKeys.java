@@ -67,6 +67,7 @@ final class ServiceKeys {
             .key("links", CommonSyntaxes.STRING_LIST)
             .key("expose", CommonSyntaxes.ANY)
             .key("volumes", MountKeys.SYNTAX)
+            .key("volumes_from", CommonSyntaxes.STRING_LIST)
             .key("tmpfs", CommonSyntaxes.STRING_LIST)
             .key("shm_size", CommonSyntaxes.SIZE)
             .key("secrets", SecretAndConfigKeys.SYNTAX)
@@ -99,6 +100,7 @@ final class ServiceKeys {
             .field("privileged", CONTAINER + "privileged")
             .field("pid", CONTAINER + "pid_mode", HostKeys.PID)
             .field("ipc", CONTAINER + "ipc_mode", HostKeys.IPC)
+            .key("userns_mode", CommonSyntaxes.STRING)
             .field("runtime", CONTAINER + "runtime")
             .field("security_opt", CONTAINER + "security_options", HostKeys.SECURITY_OPTIONS)
             .field("devices", CONTAINER + "devices", HostKeys.DEVICES)
@@ -115,15 +117,15 @@ final class ServiceKeys {
             .key("memswap_limit", CommonSyntaxes.SIZE)
             .field("mem_swappiness", "task.resources.memory_swappiness")
             .ignore("services in one network reach each other by name, on all ports", "external_links")
-            .ignore("mount the volumes by their names", "volumes_from")
             .ignore("each node pulls the image when it needs it", "pull_policy", "pull_refresh_after")
             .ignore("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
                     "cpu_rt_runtime", "cpu_shares", "cpuset")
             .ignore("it is for Windows containers", "credential_spec", "isolation")
             .ignore("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "provider",
                     "use_api_socket")
-            .ignore(IsolationWarnings::reason, IsolationWarnings.keys())
-            .ignore(IsolationWarnings.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "domainname",
+            .ignore("the container runs without these limits", "blkio_config", "cgroup_parent", "storage_opt")
+            .ignore("the engine's default applies", "cgroup", "cgroupns_mode")
+            .ignore("services have no such setting", "annotations", "device_cgroup_rules", "domainname",
                     "mac_address", "oom_kill_disable", "stdin_open", "uts", "volume_driver")
             .withExtension();
     static final ValueSyntax SYNTAX = KEYS.withMerge(ServiceKeys::merge);

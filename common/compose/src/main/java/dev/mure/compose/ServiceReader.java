@@ -80,7 +80,7 @@ final class ServiceReader {
         errors.run(() -> readMode(mode, awaited));
         if (!deploy.has("restart_policy")) {
             errors.run(() -> readRestart(service.get("restart"), awaited && !mode.isPresent() ? "no" : ""));
-        } else if (service.get("restart").text().startsWith("on-failure") && !isJob()
+        } else if (service.get("restart").text().matches("no|false|on-failure.*") && !isJob()
                 && deploy.get("restart_policy").get("condition").textOr("any").equals("any")) {
             warnings.addNoEffect(service.get("restart"),
                     "deploy.restart_policy replaces it; write \"condition: on-failure\" there");
@@ -168,14 +168,9 @@ final class ServiceReader {
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
                             .setMaxAttempts(
                                     parts.length == 1 ? 0 : Scalars.parseUnsignedInt(restart.withContent(parts[1])));
-            case "no", "false" -> {
-                if (isJob()) {
-                    spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
-                } else {
-                    warnings.addNoEffect(restart, "the service is restarted whenever it exits; if it is meant to exit,"
-                            + " write \"restart: on-failure\"");
-                }
-            }
+            // A stop by the engine or a reboot counts as a failure, and must not end a service for good.
+            case "no", "false" -> spec.getTaskBuilder().getRestartBuilder()
+                    .setCondition(isJob() ? RestartPolicy.Condition.NONE : RestartPolicy.Condition.ON_FAILURE);
             default -> throw restart.invalidValue("one of no, always, unless-stopped, on-failure, on-failure:3");
         }
     }
@@ -187,6 +182,7 @@ final class ServiceReader {
                         .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
         errors.run(() -> container.addAllMounts(MountKeys.of(service, namespace)));
         errors.run(() -> container.addAllDeviceRequests(HostKeys.deviceRequests(service, warnings)));
+        errors.run(() -> HostKeys.rejectUserNamespace(service.get("userns_mode")));
         forEachItem(service.get("secrets"),
                 secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
         forEachItem(service.get("configs"),

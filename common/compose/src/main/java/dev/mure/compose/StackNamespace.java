@@ -62,10 +62,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
                                 || !value.equals(declaration.get(MureExtension.KEY)))
                         .children()
                         .stream())
-                .forEach(value -> warnings.addNoEffect(value, "an external object is used unchanged"
-                        + (value.location().key().equals("internal") && Scalars.parseBoolean(value)
-                                ? ": unless the network was created as internal, its containers reach the outside"
-                                : "")));
+                .forEach(value -> warnings.addNoEffect(value, "an external object is used unchanged"));
     }
 
     /** Returns the name of a declared object in the cluster. */

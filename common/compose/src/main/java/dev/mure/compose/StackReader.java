@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -29,8 +29,12 @@ record StackReader(StackNamespace namespace, Map<String, FlagKeys> flagKeys, Err
      */
     private static final String PLACEHOLDER_IMAGE = "image";
 
-    /** Returns the stack without the parts that have errors. */
-    StackSpec read(Function<YamlValue, ByteString> contentReader) {
+    /**
+     * Returns the stack without the parts that have errors.
+     *
+     * @param contentReader returns the content of a secret or config, given its section and its declaration
+     */
+    StackSpec read(BiFunction<String, YamlValue, ByteString> contentReader) {
         // An earlier error, such as a misspelled key, may be the cause of a missing image.
         boolean noEarlierErrors = errors.isEmpty();
         YamlValue services = namespace.document().get("services");

@@ -57,6 +57,14 @@ class ComposeErrorsTest {
             ports: [{targt: 80}]                   | ports.targt: unknown key: did you mean target?
             ports: [{80: 80}]                      | ports.80: unknown key: use one of target, published
             ports: [{target: 1, mode: host, host_ip: "::1"}] | ports: host_ip and client_address_kept can't be used
+            network_mode: service:vpn              | network_mode: a task cannot use another container's network, or a VPN there: delete the key
+            network_mode: container:vpn            | network_mode: a task cannot use another container's network, or a VPN there: delete the key
+            volumes_from: [db]                     | volumes_from: a task cannot use another container's mounts: delete the key
+            userns_mode: auto                      | userns_mode: a task cannot choose its user namespace: delete the key
+            volumes: ["/srv:/srv:ro,noexec"]       | volumes: noexec cannot be applied to this mount: delete the option
+            volumes: ["/srv:/srv:nosuid"]          | volumes: nosuid cannot be applied to this mount: delete the option
+            security_opt: [no-new-privilege]       | security_opt: cannot be applied: delete the option
+            ports: [{target: 1, host_ip: 0.0.0.0, mode: host}] | ports: host_ip and client_address_kept can't be used with mode: host
             volumes: ["data:/data"]                | volumes: "data" is not declared: add it under the top-level key volumes
             volumes: ["conf/a:/a"]                 | volumes: invalid value "conf/a": expected the name of a volume, or a path that begins with ./
             volumes: ["/a:/a:readonly"]            | volumes: invalid value "/a:/a:readonly": expected ro, rw

@@ -1,7 +1,9 @@
 package dev.mure.compose;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.v1.StackSpec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -33,6 +35,29 @@ class ComposeProjectTest {
         assertThat(load(yaml, true).addLocation("shop", "service shop_web: a"))
                 .isEqualTo("app/compose.yml:3: service shop_web: a");
         assertThat(load(yaml, true).addLocation("shop", "service shop_db: a")).isEqualTo("service shop_db: a");
+    }
+
+    @Test
+    void aDeployerReadsNoSecretsAndOnlyTheConfigsThatExist() throws IOException {
+        Files.writeString(directory.resolve("app/present"), "text");
+        StackSpec stack = load("""
+                services: {web: {image: web}}
+                secrets: {a: {file: present}, b: {file: absent}}
+                configs: {a: {file: present}, b: {file: absent}, c: {environment: UNSET}, d: {content: inline}}
+                """, true).omitFileContent().stack("shop");
+
+        assertThat(stack.getSecretsList()).map(file -> file.getData().toStringUtf8()).containsExactly("", "");
+        assertThat(stack.getConfigsList()).map(file -> file.getData().toStringUtf8())
+                .containsExactly("text", "", "", "inline");
+    }
+
+    @Test
+    void refusesInternalOnAnExternalNetwork() throws IOException {
+        ComposeProject project =
+                load("services: {web: {image: web, networks: [a]}}\nnetworks: {a: {external: true, internal: true}}", true);
+
+        assertThatThrownBy(() -> project.stack("shop"))
+                .hasMessageContaining("networks.a.internal: an external network is used as it is: delete the key");
     }
 
     @Test

@@ -56,6 +56,8 @@ public enum Feature {
     RENUMBERING(21),
     /** Leaders enforce the quota of the state. */
     STATE_QUOTA(22),
+    /** Leaders compare the configs that a deployer sends, rather than deny them. */
+    CONFIG_COMPARISON(22),
     /** Agents copy the volumes of a group in one pause. */
     BACKUP_GROUPS(ServeOrder.getDescriptor(), ServeOrder.GROUP_ID_FIELD_NUMBER),
     ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);

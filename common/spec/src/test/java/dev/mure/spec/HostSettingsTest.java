@@ -24,22 +24,28 @@ class HostSettingsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
-            privileged: true                                  | privileged
-            pid_mode: 'host'                                  | pid host
-            ipc_mode: 'host'                                  | ipc host
-            runtime: 'runc'                                   | runtime runc
-            security_options: 'seccomp:unconfined'            | seccomp=unconfined
-            security_options: 'no-new-privileges:false'       | no-new-privileges=false
-            security_options: 'apparmor=mine'                 | apparmor=mine
-            devices { source: '/dev/kvm' }                    | device /dev/kvm
-            device_requests { capabilities: 'gpu' }           | gpus
+            privileged: true                                  | privileged              | true
+            pid_mode: 'host'                                  | pid host                | false
+            ipc_mode: 'host'                                  | ipc host                | false
+            runtime: 'runc'                                   | runtime runc            | true
+            security_options: 'seccomp:unconfined'            | seccomp=unconfined      | false
+            security_options: 'seccomp={}'                    | seccomp=profile-a0b8ad7f | true
+            security_options: 'no-new-privileges:false'       | no-new-privileges=false | false
+            security_options: 'apparmor=mine'                 | apparmor=mine           | true
+            security_options: 'apparmor:unconfined'           | apparmor=unconfined     | false
+            security_options: 'systempaths=unconfined'        | systempaths=unconfined  | false
+            security_options: 'label:disable'                 | label=disable           | false
+            security_options: 'label:level:s0'                | label=level:s0          | true
+            devices { source: '/dev/kvm' }                    | device /dev/kvm         | true
+            device_requests { capabilities: 'gpu' }           | gpus                    | true
             """)
-    void identifiesAndRemovesHostAccess(String container, String setting) throws Exception {
+    void identifiesAndRemovesHostAccess(String container, String setting, boolean essential) throws Exception {
         String harmless = " security_options: 'no-new-privileges:true' platform: 'linux/amd64'";
         ServiceSpec spec = spec(container + harmless);
 
         SpecValidation.check(spec);
         assertThat(HostAccess.settings(spec.getTask())).containsExactly(setting);
+        assertThat(HostAccess.essentialSettings(spec.getTask())).hasSize(essential ? 1 : 0);
         assertThat(HostAccess.removeFrom(spec)).isEqualTo(spec(harmless));
     }
 

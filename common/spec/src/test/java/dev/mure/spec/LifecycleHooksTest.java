@@ -40,6 +40,7 @@ class LifecycleHooksTest {
         ServiceSpec privileged = spec("pre_stop { command: 'a' user: 'root' privileged: true }");
 
         assertThat(HostAccess.settings(privileged.getTask())).containsExactly("privileged in pre_stop");
+        assertThat(HostAccess.essentialSettings(privileged.getTask())).containsExactly("privileged in pre_stop");
         assertThat(HostAccess.removeFrom(privileged)).isEqualTo(spec("pre_stop { command: 'a' user: 'root' }"));
     }
 

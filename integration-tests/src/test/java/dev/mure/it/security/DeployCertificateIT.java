@@ -32,11 +32,14 @@ class DeployCertificateIT {
               web:
                 build: .
                 secrets: [password]
+                configs: [site]
                 stop_grace_period: 0s
                 deploy: {update_config: {monitor: 1s}, rollback_config: {monitor: 1s}}
                 %s
             secrets:
               password: {file: password.txt}
+            configs:
+              site: {file: site.conf}
             """;
     private static final String DOCKERFILE = """
             FROM scratch
@@ -87,6 +90,10 @@ class DeployCertificateIT {
                 .endsWith("Stack shop is rolled back\n");
         assertThat(ci.run("service", "logs", "--raw", "shop_web.1").succeeded()).isEqualTo("first hunter2\n");
 
+        Files.writeString(project.resolve("site.conf"), "edited");
+        assertThat(deploy(ci).err()).contains("config shop_site: its content differs from the one last deployed");
+        Files.delete(project.resolve("site.conf"));
+
         Files.writeString(project.resolve("compose.yml"), COMPOSE_FILE.formatted("volumes: [./root:/host]"));
         CliResult refused = deploy(ci);
         assertThat(refused.exitCode()).as(refused.toString()).isEqualTo(1);
@@ -107,6 +114,7 @@ class DeployCertificateIT {
         Files.writeString(project.resolve("Dockerfile"), DOCKERFILE);
         Files.writeString(project.resolve("release"), "first\n");
         Files.writeString(project.resolve("password.txt"), "hunter2");
+        Files.writeString(project.resolve("site.conf"), "deployed");
         // Busybox and the libraries that it needs, if any.
         admin.type("cd " + project + " && mkdir root && cp /bin/busybox root"
                 + " && for file in $(ldd /bin/busybox | grep -o '/[^ ]*'); do cp --parents $file root; done")

@@ -51,13 +51,18 @@ class HostAccessIT {
         Path file = Files.writeString(directory.resolve("compose.yml"), COMPOSE_FILE);
         String deploy = "mure stack deploy --resolve-image never -c " + file + " shop";
 
+        CliResult refused = mure.type(deploy);
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err()).hasLineCount(1).contains("device /dev/zero cannot be applied", "delete the key");
+
+        Files.writeString(file, COMPOSE_FILE.replaceFirst(" *devices:.*\n", ""));
         CliResult confined = mure.type(deploy);
         confined.succeeded();
-        assertThat(confined.err()).contains("runs without pid host, device /dev/zero");
-        assertThat(inspectContainer()).contains("\"PidMode\":\"\"", "no-new-privileges")
-                .doesNotContain("/dev/mine");
+        assertThat(confined.err()).contains("runs without pid host");
+        assertThat(inspectContainer()).contains("\"PidMode\":\"\"", "no-new-privileges");
 
-        mure.type(confined.err().split("'", -1)[1]).succeeded();
+        Files.writeString(file, COMPOSE_FILE);
+        mure.type(refused.err().split("'", -1)[1]).succeeded();
         assertThat(mure.type(deploy + " --plan").succeeded()).contains("devices: (none) -> /dev/zero:/dev/mine");
         mure.type(deploy).succeeded();
         assertThat(inspectContainer()).contains("\"PidMode\":\"host\"", "\"PathInContainer\":\"/dev/mine\"");

@@ -46,6 +46,21 @@ public final class HostAccess {
         return settings;
     }
 
+    /**
+     * Lists the settings that must not be dropped from a request: profiles and runtimes protect the host, and a task
+     * does not work as meant without its devices or privileges. Dropping any other one only makes the task stricter.
+     */
+    public static List<String> essentialSettings(TaskSpec task) {
+        ContainerSpec container = task.getContainer();
+        return settings(TaskSpec.newBuilder().addAllPreStop(task.getPreStopList()).setContainer(ContainerSpec.newBuilder()
+                .setPrivileged(container.getPrivileged())
+                .setRuntime(container.getRuntime())
+                .addAllSecurityOptions(
+                        container.getSecurityOptionsList().stream().filter(SecurityOptions::isProfile).toList())
+                .addAllDevices(container.getDevicesList())
+                .addAllDeviceRequests(container.getDeviceRequestsList())).build());
+    }
+
     public static boolean isRequested(TaskSpec task) {
         return !settings(task).isEmpty();
     }

@@ -10,6 +10,7 @@ public final class SecurityOptions {
             + " label=disable, label=type:TYPE (or user, role, level) or systempaths=unconfined";
     private static final String SECCOMP = "seccomp=";
     private static final Pattern BUILT_IN_SECCOMP = Pattern.compile("seccomp=(?:unconfined|builtin)");
+    private static final Pattern PROFILE = Pattern.compile("(?s)(?:seccomp|apparmor|label)=(?!(?:unconfined|disable)$).+");
     private static final Pattern VALID = Pattern.compile("(?s)no-new-privileges(?:=false)?|apparmor=\\S+"
             + "|seccomp=(?:unconfined|builtin|\\{.*\\})|label=(?:disable|(?:user|role|type|level|filetype):\\S+)"
             + "|systempaths=unconfined|writable-cgroups=(?:true|false)");
@@ -29,6 +30,11 @@ public final class SecurityOptions {
     /** True unless the option can only confine the container more. A custom profile may be laxer than the default. */
     static boolean grantsHostAccess(String option) {
         return !normalize(option).equals(NO_NEW_PRIVILEGES);
+    }
+
+    /** True if the option selects a profile or an SELinux label, without which the container may be less confined. */
+    static boolean isProfile(String option) {
+        return PROFILE.matcher(normalize(option)).matches();
     }
 
     /** Returns the path in {@code seccomp=PATH}, which the client must replace with the file's content. */

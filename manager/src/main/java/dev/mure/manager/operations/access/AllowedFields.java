@@ -5,12 +5,15 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.node.PortScopes;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.HealthProbe;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
@@ -46,6 +49,26 @@ public final class AllowedFields {
         List<String> denied = new ArrayList<>();
         compare("", before, after, denied);
         return denied;
+    }
+
+    /**
+     * Returns the first spec with the two restrictions that a deployer may add, as far as the second spec has them: a
+     * port that is open only for IPv4, and no restart after a successful exit.
+     */
+    static ServiceSpec withRestrictions(ServiceSpec spec, ServiceSpec restricted) {
+        ServiceSpec.Builder result = spec.toBuilder();
+        for (int i = 0; i < spec.getEndpoint().getPortsCount(); i++) {
+            IngressPort port = spec.getEndpoint().getPorts(i);
+            IngressPort ipv4 = port.toBuilder().setOnlyAt(PortScopes.ALL_IPV4).build();
+            if (port.getOnlyAt().isEmpty() && restricted.getEndpoint().getPortsList().contains(ipv4)) {
+                result.getEndpointBuilder().setPorts(i, ipv4);
+            }
+        }
+        if (spec.getTask().getRestart().getCondition() == RestartPolicy.Condition.ANY
+                && restricted.getTask().getRestart().getCondition() == RestartPolicy.Condition.ON_FAILURE) {
+            result.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE);
+        }
+        return result.build();
     }
 
     private static void compare(String prefix, Message before, Message after, List<String> denied) {

@@ -15,6 +15,7 @@ import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
@@ -166,10 +167,11 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
             // Files that never had a number of replicas keep the current one.
             after = after.toBuilder().setReplicated(before.getReplicated()).build();
         }
+        ServiceSpec restricted = AllowedFields.withRestrictions(before, after);
         if (labelsItsImage(after)) {
-            checkFields(withoutImageLabel(before), withoutImageLabel(after));
+            checkFields(withoutImageLabel(restricted), withoutImageLabel(after));
         } else {
-            checkFields(before, after);
+            checkFields(restricted, after);
         }
         checkValues(withStoppedRun(service, before), after);
         checkFallback(service, before);
@@ -198,7 +200,10 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         ServiceSpec before = currentSpec(service);
         ServiceSpec after =
                 storedForm(service, before, restoredSpec(Rotations.keep(state, step.getBefore()), service, before));
-        checkFields(withoutImageLabel(before), withoutImageLabel(after));
+        // A deployer may lift its own restrictions, but none that an admin has added since.
+        boolean ownChange = wasChecked && ManualChanges.overwritten(step.getDeployed(), before, after).isEmpty();
+        checkFields(withoutImageLabel(before),
+                withoutImageLabel(ownChange ? AllowedFields.withRestrictions(after, before) : after));
         boolean updatedSince =
                 service.getRevision() != step.getRevision() && service.getRevision() != step.getBefore().getRevision();
         if (!wasChecked || updatedSince) {

@@ -62,7 +62,8 @@ public final class PutFile implements Decision<PutFile.Outcome> {
                     new Outcome(id, true, Optional.empty()));
         }
         NamedObject previous = existing.get();
-        FileVersion current = UpdateFile.version(previous);
+        FileVersion stored = UpdateFile.version(previous);
+        FileVersion current = stored.toBuilder().clearDeployedDigest().build();
         FileVersion desired = current.toBuilder()
                 .setData(file.getData())
                 .setTemplateDriver(file.getTemplateDriver())
@@ -76,7 +77,7 @@ public final class PutFile implements Decision<PutFile.Outcome> {
                     new Outcome(id, false, Optional.of(previous.getId())));
         }
         Outcome unchanged = new Outcome(previous.getId(), false, Optional.empty());
-        return labels.equals(previous.getLabelsList())
+        return labels.equals(previous.getLabelsList()) && current.equals(stored)
                 ? DecisionResult.unchanged(unchanged)
                 : new DecisionResult<>(List.of(CreateFile.put(next, objectKind, current)), Optional.empty(), unchanged);
     }

@@ -64,7 +64,8 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
         FileVersion content = keepsContent
                 ? current
                 : current.toBuilder().setData(request.getData()).setFirstCreatedAt(firstCreatedAt(previous))
-                        .setUpdateCount(current.getUpdateCount() + 1).build();
+                        .setUpdateCount(current.getUpdateCount() + 1)
+                        .setDeployedDigest(DeployedContent.digestToKeep(previous)).build();
         FileValidation.check(kind, previous.getName(), content);
         List<Label> labels = new LabelChange(request.getRemoveLabelsList(), request.getAddLabelsList())
                 .applyTo(FileReference.kindName(kind) + ' ' + previous.getName(), previous.getLabelsList());

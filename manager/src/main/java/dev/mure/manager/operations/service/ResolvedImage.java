@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.service;
 
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageDetails;
@@ -15,14 +16,35 @@ import java.util.stream.Stream;
  * @param digest {@code sha256:…}; empty if the image is referenced by name only
  * @param warnings warnings for the user, one line each
  * @param details what the image declares; empty if that was not queried or no agent reported it
+ * @param failedLookup the failure, if the digest is that of an earlier lookup, so that the tag may have moved
  */
-public record ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details) {
+public record ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details,
+        Optional<String> failedLookup) {
 
     /** No lookup was requested, or there is nothing to resolve. */
     public static final ResolvedImage NONE = new ResolvedImage(Optional.empty(), List.of());
 
     public ResolvedImage(Optional<String> digest, List<String> warnings) {
         this(digest, warnings, Optional.empty());
+    }
+
+    public ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details) {
+        this(digest, warnings, details, Optional.empty());
+    }
+
+    /** Returns the digest that a service has already, in place of a lookup that has failed. */
+    public static ResolvedImage known(String image, String digest, String error) {
+        String failure = "image " + image + " could not be looked up (" + error + ")";
+        return new ResolvedImage(Optional.of(digest), List.of(failure + ", so the service keeps " + digest),
+                Optional.empty(), Optional.of(failure));
+    }
+
+    /** Rejects a request that changes nothing, unless the image is known to be up to date. */
+    public void requireUpToDate() throws RejectedException {
+        if (failedLookup.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, failedLookup.get()
+                    + ", so it may not be up to date: try again, or add --no-resolve-image to keep the current image");
+        }
     }
 
     public static ResolvedImage warning(String message) {

@@ -234,6 +234,9 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     .ifPresent(widened -> mutations.add(Mutation.newBuilder().setPutRevision(widened).build()));
         }
         Effect effect = !changed && mutations.size() == specMutationCount ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
+        if (effect == Effect.UNCHANGED) {
+            image.requireUpToDate();
+        }
         return result(pending, service, resumed ? Effect.RESUMED : effect, service.getRevision(), mutations,
                 List.of());
     }

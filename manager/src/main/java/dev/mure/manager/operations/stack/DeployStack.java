@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Validates a stack's spec against the cluster, creates its networks, secrets and configs, and starts the rollout of
@@ -125,6 +126,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
             next.addAllHistory(HistoryRecorder.withNew(pending, spec.getName(), current, rollout.build(),
                     request.getMessage()));
         } else {
+            requireImagesUpToDate();
             next.addAllHistory(current.getHistoryList());
             for (Service service : StackMembers.services(pending, spec.getName())) {
                 ServingRecords.currentFailure(pending, service)
@@ -146,6 +148,16 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .setRolloutIndex(hasChanges ? rollout.getIndex() : 0)
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
+    }
+
+    private void requireImagesUpToDate() throws RejectedException {
+        for (Map.Entry<String, ResolvedImage> image : new TreeMap<>(images).entrySet()) {
+            try {
+                image.getValue().requireUpToDate();
+            } catch (RejectedException rejection) {
+                throw rejection.withPrefix("service " + image.getKey());
+            }
+        }
     }
 
     /** A deployer cannot change dependencies, not even by omitting a service from the files. */

@@ -5,6 +5,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.access.AllowedFields;
 import dev.mure.manager.operations.access.DeployPolicy;
+import dev.mure.manager.operations.object.DeployedContent;
 import dev.mure.manager.operations.service.PinnedFiles;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -171,14 +172,21 @@ public final class RestrictedDeployment {
         }
     }
 
-    /** Content is denied even if it is the current one, because the answer would confirm a guess. */
+    /**
+     * A config's content, if the deployer has it, is only compared. A secret's is denied even if it is the current one,
+     * because the answer would confirm a guess.
+     */
     private void checkFiles(ClusterState visible, KindCase kind, List<StackFile> files) throws RejectedException {
         String stack = request.getStack().getName();
         for (StackFile file : files) {
             String subject = subject(kind, file.getName());
-            AllowedFields.requireOnly(subject, file, "name", "labels", "template_driver");
+            AllowedFields.requireOnly(subject, kind == KindCase.CONFIG ? file.toBuilder().clearData().build() : file,
+                    "name", "labels", "template_driver");
             NamedObject existing = requireExisting(visible, kind, file.getName());
             FileVersion version = existing.hasSecret() ? existing.getSecret() : existing.getConfig();
+            if (!file.getData().isEmpty() && !DeployedContent.matches(version, file.getData())) {
+                throw DeployPolicy.needsAdmin(subject + "its content differs from the one last deployed");
+            }
             if (!version.getTemplateDriver().equals(file.getTemplateDriver())) {
                 throw DeployPolicy.needsAdmin(subject + "template_driver");
             }

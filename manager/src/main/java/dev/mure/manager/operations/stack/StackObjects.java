@@ -54,6 +54,7 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
     private Effect apply(String stack, StackNetwork network) throws RejectedException {
         Optional<NamedObject> existing = transaction.state().objectNamed(KindCase.NETWORK, network.getName());
         if (existing.isPresent()) {
+            requireSameIsolation(stack, existing.get(), network.getNetwork().getInternal());
             if (differs(existing.get().getNetwork(), network.getNetwork())) {
                 response.addWarnings("network " + existing.get().getName()
                         + " has different settings than the file specifies, and keeps them: give it another name to"
@@ -70,6 +71,19 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
         response.addAllWarnings(created.getWarningsList());
         rollout.addNewObjectIds(created.getId());
         return Effect.CREATED;
+    }
+
+    /** A network that the stack does not own may be more isolated than its files say. */
+    private static void requireSameIsolation(String stack, NamedObject network, boolean internal)
+            throws RejectedException {
+        if (network.getNetwork().getInternal() != internal
+                && (internal || StackLabel.belongsTo(network.getLabelsList(), stack))) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + network.getName()
+                    + (internal
+                            ? " is not internal, which cannot be changed: delete the key 'internal'"
+                            : " is internal, which cannot be changed: write 'internal: true'")
+                    + " to keep it, or give it another 'name' to move the services to a new one");
+        }
     }
 
     /** A stack does not list its external networks. */
@@ -97,9 +111,8 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
      * changed.
      */
     private Effect apply(String stack, KindCase kind, StackFile file) throws RejectedException {
-        Optional<List<Label>> foreignLabels = transaction.state().objectNamed(kind, file.getName())
-                .map(NamedObject::getLabelsList)
-                .filter(labels -> !StackLabel.belongsTo(labels, stack));
+        Optional<List<Label>> oldLabels = labelsOf(kind, file);
+        Optional<List<Label>> foreignLabels = oldLabels.filter(labels -> !StackLabel.belongsTo(labels, stack));
         DecisionResult<PutFile.Outcome> put = transaction.add(new PutFile(ids.next(), fileKind(kind), file.toBuilder()
                 .clearLabels()
                 .addAllLabels(foreignLabels.orElseGet(() -> StackLabel.withStack(file.getLabelsList(), stack)))
@@ -114,7 +127,13 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
             rollout.addNewObjectIds(put.response().id());
             return Effect.CREATED;
         }
-        return put.mutations().isEmpty() ? Effect.UNCHANGED : Effect.CHANGED;
+        return put.response().replaced().isEmpty() && labelsOf(kind, file).equals(oldLabels)
+                ? Effect.UNCHANGED
+                : Effect.CHANGED;
+    }
+
+    private Optional<List<Label>> labelsOf(KindCase kind, StackFile file) {
+        return transaction.state().objectNamed(kind, file.getName()).map(NamedObject::getLabelsList);
     }
 
     private void recordChange(KindCase kind, String name, Effect effect) {

@@ -7,6 +7,7 @@ import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.operations.domain.DomainSecrets;
 import dev.mure.manager.operations.domain.ProtectionWarnings;
 import dev.mure.manager.operations.service.AnonymousVolumes;
+import dev.mure.manager.operations.service.HostAccessCheck;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -236,7 +237,12 @@ final class StackPlanBuilder {
         RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
     }
 
-    private ServiceVersion.Builder desiredVersion(String stack, StackService service) {
+    private ServiceVersion.Builder desiredVersion(String stack, StackService service) throws RejectedException {
+        try {
+            HostAccessCheck.requireApplicable(transaction.state(), service.getSpec());
+        } catch (RejectedException rejection) {
+            throw rejection.withPrefix("service " + ObjectLookup.formatReference(service.getSpec().getName()));
+        }
         // Restricted now, so that the step does what the plan showed even if host access is enabled before it runs.
         HostAccessPolicy.warning(transaction.state(), service.getSpec())
                 .ifPresent(warning -> warnings.add("service " + service.getSpec().getName() + ": " + warning));

@@ -12,6 +12,7 @@ import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageFound;
@@ -24,6 +25,7 @@ import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PatchServiceRequest;
+import dev.mure.v1.PlanStackRequest;
 import dev.mure.v1.PlanUpdateRequest;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PutNode;
@@ -33,6 +35,8 @@ import dev.mure.v1.RequestId;
 import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.SetNodeState;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
@@ -271,14 +275,76 @@ class ImageResolutionTest {
 
     @Test
     void warnsWhenTheRegistryIsUnreachable() {
-        manager.agents = (_, _, _) -> AgentResponse.newBuilder()
-                .setError("connection refused")
-                .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
-                .build();
+        stopRegistry();
         assertThat(create(ImageChoice.IMAGE_CHOICE_LOOK_UP).getWarningsList()).singleElement().asString()
                 .startsWith("image " + IMAGE + " could not be accessed on a registry to record its digest: ")
                 .contains("(connection refused)");
         assertThat(revision(1).getImageDigest()).isEmpty();
+    }
+
+    private void stopRegistry() {
+        manager.agents = (_, _, _) -> AgentResponse.newBuilder()
+                .setError("connection refused")
+                .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
+                .build();
+    }
+
+    @Test
+    void anUpdateThatChangesNothingFailsWithoutTheRegistry() {
+        digests.put(IMAGE, "sha256:a");
+        create(ImageChoice.IMAGE_CHOICE_LOOK_UP);
+        stopRegistry();
+        ServiceSpec same = SpecSamples.redis("web", IMAGE);
+
+        assertRejected(() -> update(same, ImageChoice.IMAGE_CHOICE_LOOK_UP), Status.Code.FAILED_PRECONDITION,
+                "image " + IMAGE + " could not be looked up (connection refused), so it may not be up to date: try"
+                        + " again, or add --no-resolve-image");
+        assertRejected(() -> patch(IMAGE, "task.container.image"), Status.Code.FAILED_PRECONDITION, "up to date");
+        assertThat(update(same, ImageChoice.IMAGE_CHOICE_UNSPECIFIED).getEffect()).isEqualTo(Effect.UNCHANGED);
+    }
+
+    @Test
+    void otherUpdatesGoAheadOnTheKnownDigest() {
+        digests.put(IMAGE, "sha256:a");
+        create(ImageChoice.IMAGE_CHOICE_LOOK_UP);
+        stopRegistry();
+        ServiceSpec.Builder restarted = withEnv(IMAGE, "A=b").toBuilder();
+        restarted.getTaskBuilder().setForceUpdate(1);
+
+        for (ServiceSpec spec : List.of(withEnv(IMAGE, "A=b"), restarted.build())) {
+            UpdateServiceResponse updated = update(spec, ImageChoice.IMAGE_CHOICE_LOOK_UP);
+            assertThat(updated.getEffect()).isEqualTo(Effect.NEW_REVISION);
+            assertThat(revision(updated.getRevision()).getImageDigest()).isEqualTo("sha256:a");
+            assertThat(updated.getWarningsList()).singleElement().asString().endsWith("the service keeps sha256:a");
+        }
+        assertThat(revision(update(withEnv(IMAGE + "0", "A=b"), ImageChoice.IMAGE_CHOICE_LOOK_UP).getRevision())
+                .getImageDigest()).isEmpty();
+    }
+
+    @Test
+    void aTagThatWasNeverResolvedNeedsNoRegistry() {
+        stopRegistry();
+        create(ImageChoice.IMAGE_CHOICE_LOOK_UP);
+
+        assertThat(update(SpecSamples.redis("web", IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP).getEffect())
+                .isEqualTo(Effect.UNCHANGED);
+    }
+
+    @Test
+    void aDeploymentLooksUpWithTheKnownDigest() {
+        digests.put(IMAGE, "sha256:a");
+        control.deployStack(deployment("A=a"));
+        stopRegistry();
+
+        assertThat(control.planStack(PlanStackRequest.newBuilder().setDeployment(deployment("A=b")).build())
+                .getWarningsList()).singleElement().asString().endsWith("the service keeps sha256:a");
+    }
+
+    private static DeployStackRequest deployment(String env) {
+        return DeployStackRequest.newBuilder().setImageChoice(ImageChoice.IMAGE_CHOICE_LOOK_UP)
+                .setStack(StackSpec.newBuilder().setName("shop")
+                        .addServices(StackService.newBuilder().setSpec(withEnv(IMAGE, env))))
+                .build();
     }
 
     @Test

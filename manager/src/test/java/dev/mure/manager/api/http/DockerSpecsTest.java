@@ -495,7 +495,10 @@ class DockerSpecsTest extends HttpServerFixture {
     void appliesPrivilegesOnlyAsFarAsTheClusterAllows() throws IOException {
         String spec = withPrivileges("{'NoNewPrivileges':true,'Seccomp':{'Mode':'custom','Profile':'e30='},"
                 + "'AppArmor':{'Mode':'disabled'},'SELinuxContext':{'Type':'spc_t'}}");
-        assertThat(post("/services/create", spec).get("Warnings").toString()).contains("swarm update --host-access");
+        String laxer = withPrivileges("{'NoNewPrivileges':true,'AppArmor':{'Mode':'disabled'}}");
+        assertThat(send("POST", "/services/create", spec).text()).contains("seccomp=profile-", "cannot be applied");
+        assertThat(post("/services/create", laxer).get("Warnings").toString()).contains("swarm update --host-access");
+        assertThat(send("POST", "/services/web/update?version=" + version(), spec).text()).contains("cannot be applied");
         enableHostAccess();
 
         update(inspect().get("Spec").toString());

@@ -13,6 +13,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.access.DeployerImages;
+import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.explain.Explanations;
@@ -25,6 +26,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.FileKind;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageOrigin;
@@ -42,6 +44,7 @@ import dev.mure.v1.StackVolume;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.Urgency;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +73,88 @@ class RestrictedDeploymentTest extends DeployerFixture {
 
         assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.spec("web")).isEqualTo(original);
+    }
+
+    @Test
+    void aConfigMustBeTheOneLastDeployedOrTheCurrentOne() throws RejectedException {
+        shop.config("site", "one", "web").deploySuccessfully();
+        deployFromCiWithConfig("one");
+        assertDenied(() -> deployFromCiWithConfig("two"), "config shop_site: its content differs", ONCE);
+
+        updateConfig("hotfix");
+        updateConfig("two");
+        deployFromCiWithConfig("one");
+        deployFromCiWithConfig("two");
+        assertDenied(() -> deployFromCiWithConfig("hotfix"), "config shop_site: its content differs");
+        assertThat(shop.configContent("site")).isEqualTo("two");
+
+        assertThat(StackScenario.effects(shop.config("site", "two", "web").deploy())).contains("shop_site UNCHANGED");
+        assertDenied(() -> deployFromCiWithConfig("one"), "config shop_site: its content differs");
+
+        shop.config("site", "three", "web").deploySuccessfully().rollBack();
+        shop.runToEnd();
+        deployFromCiWithConfig("two");
+        assertDenied(() -> deployFromCiWithConfig("three"), "config shop_site: its content differs");
+    }
+
+    private void deployFromCiWithConfig(String content) throws RejectedException {
+        deployFromCi(request().setStack(shop.config("site", content, "web").stackSpec()));
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+    }
+
+    private void updateConfig(String content) throws RejectedException {
+        shop.decide(new UpdateFile(shop.nextId(), UpdateFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG)
+                .setFile("shop_site").setData(ByteString.copyFromUtf8(content)).build()));
+        shop.advance(30);
+    }
+
+    @Test
+    void aSecretIsNeverCompared() throws RejectedException {
+        DeployStackRequest.Builder request = request();
+        request.getStackBuilder().addSecretsBuilder().setName("shop_key").setData(ByteString.copyFromUtf8("right"));
+        shop.deploy(false, request.getStack());
+        shop.runToEnd();
+
+        assertDenied(() -> deployFromCi(request), "secret shop_key: data", ONCE);
+        request.getStackBuilder().getSecretsBuilder(0).setData(ByteString.copyFromUtf8("wrong"));
+        assertDenied(() -> deployFromCi(request), "secret shop_key: data", ONCE);
+    }
+
+    @Test
+    void addsAndRollsBackItsOwnRestrictions() throws RejectedException {
+        shop.service("web", "web:1", port(8080)).deploySuccessfully();
+        ServiceSpec original = shop.spec("web");
+
+        shop.service("web", "web:2", spec -> restricted(port(8080).apply(spec)));
+        assertThat(deployFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.spec("web").getEndpoint().getPorts(0).getOnlyAt()).isEqualTo("0.0.0.0");
+        assertDenied("web:2", port(8080), "task.restart.condition, endpoint.ports");
+
+        assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.spec("web")).isEqualTo(original);
+
+        deployFromCi(request().setStack(
+                shop.service("web", "web:3", spec -> restricted(port(8080).apply(spec))).stackSpec()));
+        shop.advance(2).state().tasksOfService(shop.storedService("web").getId()).stream().filter(TaskStates::isRunning)
+                .forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.spec("web")).isEqualTo(original);
+    }
+
+    @Test
+    void liftsNoRestrictionOfAnAdmin() throws RejectedException {
+        shop.service("web", "web:1", port(8080)).deploySuccessfully().service("web", "web:2", port(8080));
+        deployFromCi();
+        shop.updateManually("web", RestrictedDeploymentTest::restricted);
+
+        assertDenied(this::rollBackFromCi, "task.restart.condition, endpoint.ports", ONCE);
+    }
+
+    /** As with the port {@code 0.0.0.0:8080:80} and {@code restart: "no"}. */
+    private static ServiceSpec.Builder restricted(ServiceSpec.Builder spec) {
+        spec.getEndpointBuilder().getPortsBuilder(0).setOnlyAt("0.0.0.0");
+        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE);
+        return spec;
     }
 
     @Test
@@ -158,7 +243,6 @@ class RestrictedDeploymentTest extends DeployerFixture {
         assertDenied(() -> deployFromCi(network), "network shop_back", ONCE);
         assertDenied(() -> deployFromCi(secret), "secret shop_key", ONCE);
         assertDenied(() -> deployFromCi(request().setPrune(true)), "prune", ONCE);
-        assertDenied(() -> deployFromCi(request().setStack(shop.stackSpec())), "config shop_site: data", ONCE);
         shop.login("db", "password");
         assertDenied(this::deployFromCi, "service shop_db: registry_login", ONCE);
         shop.service("db", "db:1", "web");

@@ -51,26 +51,40 @@ class StackHostAccessTest {
         shop.decide(new SetHostAccess(enabled));
     }
 
+    private static ServiceSpec.Builder unconfined(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder().getContainerBuilder().addSecurityOptions("no-new-privileges")
+                .addSecurityOptions("seccomp=unconfined");
+        return spec;
+    }
+
     @Test
-    void dropsHostAccessWithAWarningThatNamesTheCommand() throws RejectedException {
-        assertThat(shop.deploy().getWarningsList()).singleElement().asString()
-                .startsWith("service shop_web: runs without privileged").contains(ENABLE);
+    void refusesAnEssentialSettingAlsoInADeployedStack() throws RejectedException {
+        shop.service("web", "web:1").deploySuccessfully().service("web", "web:1", StackHostAccessTest::privileged);
+
+        assertThatThrownBy(shop::deploy).hasMessage("service shop_web: privileged cannot be applied, because host"
+                + " access is disabled: delete the key or flag to run without it, or have an admin run " + ENABLE);
+    }
+
+    @Test
+    void dropsALaxerSettingWithAWarningThatNamesTheCommand() throws RejectedException {
+        assertThat(shop.service("web", "web:1", StackHostAccessTest::unconfined).deploy().getWarningsList())
+                .singleElement().asString()
+                .startsWith("service shop_web: runs without seccomp=unconfined").contains(ENABLE);
         shop.runToEnd();
-        assertThat(container().getPrivileged()).isFalse();
         assertThat(container().getSecurityOptionsList()).containsExactly("no-new-privileges");
 
         DeployStackResponse again = shop.deploy();
         assertThat(StackScenario.effects(again)).containsExactly("shop_web UNCHANGED");
         assertThat(again.getWarningsList()).hasSize(1);
 
-        shop.updateManually("web", StackHostAccessTest::privileged).createStandalone("job", "job:1",
-                StackHostAccessTest::privileged);
+        shop.updateManually("web", StackHostAccessTest::unconfined).createStandalone("job", "job:1",
+                StackHostAccessTest::unconfined);
         assertThat(shop.storedService("web").getRevision()).isEqualTo(1);
-        assertThat(shop.spec("job").getTask().getContainer().getPrivileged()).isFalse();
+        assertThat(shop.spec("job").getTask().getContainer().getSecurityOptionsList()).containsExactly("no-new-privileges");
     }
 
     @Test
-    void keysThatAnEarlierReleaseIgnoredReplaceNoTaskUntilEnabled() throws RejectedException {
+    void droppedSettingsReplaceNoTask() throws RejectedException {
         UnaryOperator<ServiceSpec.Builder> withBindMount = spec -> {
             spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.BIND).setSource("/srv")
                     .setTarget("/srv");
@@ -80,10 +94,8 @@ class StackHostAccessTest {
 
         shop.service("web", "web:1", spec -> {
             ContainerSpec.Builder container = withBindMount.apply(spec).getTaskBuilder().getContainerBuilder();
-            container.setPrivileged(true).setPidMode("host").setIpcMode("host").setRuntime("nvidia")
-                    .addSecurityOptions("seccomp=unconfined");
-            container.addDevicesBuilder().setSource("/dev/kvm");
-            container.addDeviceRequestsBuilder().addCapabilities("gpu");
+            container.setPidMode("host").setIpcMode("host").addSecurityOptions("apparmor=unconfined")
+                    .addSecurityOptions("label=disable");
             container.getMountsBuilder(0).getBindOptionsBuilder().setSelinux("Z");
             return spec;
         });
@@ -93,26 +105,24 @@ class StackHostAccessTest {
 
     @Test
     void enablingChangesNothingUntilTheNextDeployment() throws RejectedException {
-        shop.deploySuccessfully();
+        shop.service("web", "web:1", StackHostAccessTest::unconfined).deploySuccessfully();
 
         setHostAccess(true);
         shop.updateManually("web", StackScenario.replicas(2)).advance(30);
         assertThat(shop.storedService("web").getRevision()).isEqualTo(1);
 
-        assertThat(shop.deploy().getChanges(0).getDifferencesList())
-                .contains("task.container.privileged: false -> true");
-        shop.runToEnd();
-        assertThat(container().getPrivileged()).isTrue();
+        shop.deploySuccessfully();
+        assertThat(container().getSecurityOptionsList()).contains("seccomp=unconfined");
     }
 
     @Test
     void enablingDoesNotChangeADeploymentInProgress() throws RejectedException {
-        shop.service("db", "db:1").service("web", "web:1", StackHostAccessTest::privileged, "db").deploy();
+        shop.service("db", "db:1").service("web", "web:1", StackHostAccessTest::unconfined, "db").deploy();
 
         setHostAccess(true);
 
         assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
-        assertThat(container().getPrivileged()).isFalse();
+        assertThat(container().getSecurityOptionsList()).containsExactly("no-new-privileges");
     }
 
     @Test

@@ -33,6 +33,7 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -179,6 +180,14 @@ final class StackScenario {
     /** Sets the digest to which the registry resolves the service's image tag. */
     StackScenario pushImage(String service, String digest) {
         resolvedImages.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
+        return this;
+    }
+
+    /** Lets the lookup of the service's tag fail, so that it keeps its digest. */
+    StackScenario failLookup(String service) {
+        Revision current = state().currentRevision(storedService(service)).orElseThrow();
+        resolvedImages.put("shop_" + service, ResolvedImage.known(current.getTask().getContainer().getImage(),
+                current.getImageDigest(), "connection refused"));
         return this;
     }
 

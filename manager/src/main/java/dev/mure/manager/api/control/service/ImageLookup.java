@@ -17,6 +17,7 @@ import dev.mure.v1.ImageFound;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.Node;
 import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.Revision;
 import dev.mure.v1.TaskSpec;
 import java.time.Duration;
 import java.util.List;
@@ -59,26 +60,31 @@ final class ImageLookup {
     }
 
     /**
-     * Resolves the image of a task.
+     * Resolves the image of a task. If that fails, a tag that was resolved before keeps its digest.
      *
      * @param login the credentials for its registry; empty to use the node's own
+     * @param current the service's current revision; empty for a new service
      * @param timeLeft the caller's remaining time, half of which is reserved for later steps
      * @throws RejectedException if the registry rejects the image, unless this lookup is lenient
      */
-    ResolvedImage resolve(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
-            throws RejectedException, InterruptedException {
+    ResolvedImage resolve(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Optional<Revision> current,
+            Duration timeLeft) throws RejectedException, InterruptedException {
         Outcome outcome = queryAgents(state, task, login, timeLeft);
         if (outcome.rejectedByRegistry() && !lenient) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.error()
                     + "; nothing was changed (--no-resolve-image skips the lookup)");
         }
-        return outcome.error().isEmpty()
-                ? new ResolvedImage(Optional.of(outcome.digest()).filter(value -> !value.isEmpty()), outcome.warnings())
-                : ResolvedImage
-                        .warning("image " + task.getContainer().getImage()
-                                + " could not be accessed on a registry to record its digest: all nodes will run the"
-                                + " image that the first node resolves ("
-                                + outcome.error() + ")");
+        if (outcome.error().isEmpty()) {
+            return new ResolvedImage(Optional.of(outcome.digest()).filter(value -> !value.isEmpty()),
+                    outcome.warnings());
+        }
+        String image = task.getContainer().getImage();
+        return current.filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(), image))
+                .map(Revision::getImageDigest).filter(digest -> !digest.isEmpty())
+                .map(digest -> ResolvedImage.known(image, digest, outcome.error()))
+                .orElseGet(() -> ResolvedImage.warning("image " + image + " could not be accessed on a registry to"
+                        + " record its digest: all nodes will run the image that the first node resolves ("
+                        + outcome.error() + ")"));
     }
 
     /**
@@ -95,8 +101,7 @@ final class ImageLookup {
         }
         return pinned.isEmpty()
                 ? ResolvedImage.NONE
-                : ResolvedImage.warning("image " + task.getContainer().getImage() + " could not be looked up, so the"
-                        + " new tasks run the same image as before, " + pinned + " (" + outcome.error() + ")");
+                : ResolvedImage.known(task.getContainer().getImage(), pinned, outcome.error());
     }
 
     /**

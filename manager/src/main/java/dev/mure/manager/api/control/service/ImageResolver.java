@@ -286,8 +286,8 @@ public final class ImageResolver {
                 : existing.flatMap(
                         found -> ServiceLogins.find(state, found.getId(), spec.getTask().getContainer().getImage()));
         ImageRequest imageRequest = validatedRequest(state, spec, login, existing.flatMap(state::currentRevision));
-        return checkImage(imageRequest, lookup.resolve(state, spec.getTask(), login, timeLeft), "", detailsQuery,
-                STACK_OVERRIDE_FLAG);
+        return checkImage(imageRequest, lookup.resolve(state, spec.getTask(), login, imageRequest.current(), timeLeft),
+                "", detailsQuery, STACK_OVERRIDE_FLAG);
     }
 
     private static ResolvedImage checkImage(ImageRequest imageRequest, ResolvedImage image, String pinnedDigest,
@@ -298,7 +298,7 @@ public final class ImageResolver {
         List<String> warnings = new ArrayList<>(image.warnings());
         result.warning().ifPresent(warnings::add);
         PinnedImage.shadowWarning(imageRequest.state(), imageRequest.task()).ifPresent(warnings::add);
-        return new ResolvedImage(image.digest(), warnings, result.details());
+        return new ResolvedImage(image.digest(), warnings, result.details(), image.failedLookup());
     }
 
     private ImageDetailsQuery newDetailsQuery(ClusterState state) {
@@ -345,7 +345,7 @@ public final class ImageResolver {
             throws RejectedException, InterruptedException {
         return digest.isEmpty()
                 ? lookup.resolve(imageRequest.state(), imageRequest.task(), imageRequest.login(),
-                        LeaderForwarding.timeLeft())
+                        imageRequest.current(), LeaderForwarding.timeLeft())
                 : fromDigest(digest);
     }
 }

@@ -3,9 +3,7 @@ package dev.mure.manager.api.control.service;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.control.ControlMethods;
-import dev.mure.manager.api.control.ExistingDataQuery;
 import dev.mure.manager.operations.ObjectLookup;
-import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServicePatch;
 import dev.mure.manager.replication.leader.Decision;
@@ -21,7 +19,7 @@ import dev.mure.v1.UpdateServiceResponse;
  * Translates a patch into an {@link UpdateService}. The patch is applied twice: first to find the image and the volumes
  * to query, and again in the decision, so that it neither conflicts with a concurrent change nor overwrites one.
  */
-record PatchHandler(ClusterReads reads, ImageResolver images, ExistingDataQuery existingData)
+record PatchHandler(ClusterReads reads, ImageResolver images, HazardChecks checks)
         implements
             ControlMethods.WriteHandler<PatchServiceRequest, UpdateServiceResponse> {
 
@@ -35,8 +33,6 @@ record PatchHandler(ClusterReads reads, ImageResolver images, ExistingDataQuery 
         ResolvedImage image = IdempotentRequest.isApplied(state, ControlGrpc.getPatchServiceMethod(), request)
                 ? ResolvedImage.NONE
                 : images.resolve(pinned);
-        return ExclusiveMountCheck.forService(
-                existingData.forService(patch.decision(queried, pinned.getSpec(), image), pinned.getSpec()),
-                pinned.getSpec(), false);
+        return checks.of(patch.decision(queried, pinned.getSpec(), image), pinned.getSpec(), false);
     }
 }

@@ -12,7 +12,6 @@ import dev.mure.manager.operations.QuotaCheck;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.operations.service.CreateService;
-import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
@@ -62,6 +61,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     private final ServiceWatches watches;
     private final ImageResolver images;
     private final ExistingDataQuery existingData;
+    private final HazardChecks checks;
     private final UpdatePlans plans;
     private final PatchHandler patches;
 
@@ -79,8 +79,9 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
         this.existingData = new ExistingDataQuery(agents, reads::stale);
+        this.checks = new HazardChecks(existingData);
         this.plans = new UpdatePlans(forecaster, this::update);
-        this.patches = new PatchHandler(reads, ImageResolver.lenient(reads, agents), existingData);
+        this.patches = new PatchHandler(reads, ImageResolver.lenient(reads, agents), checks);
     }
 
     @Override
@@ -92,8 +93,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     false, request.getMessage());
             return QuotaCheck.of("service", request.getSpec().getName(), request.hasArrival()
                     ? existingData.forImport(new ImportService(creation, request.getArrival()), request.getSpec())
-                    : ExclusiveMountCheck.forService(existingData.forService(creation, request.getSpec()),
-                            request.getSpec(), request.hasSent()));
+                    : checks.of(creation, request.getSpec(), request.hasSent()));
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
@@ -120,9 +120,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
 
     private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
             throws RejectedException, InterruptedException {
-        return ExclusiveMountCheck.forService(
-                existingData.forService(new UpdateService(request, images.resolve(request)), request.getSpec()),
-                request.getSpec(), request.hasSent());
+        return checks.of(new UpdateService(request, images.resolve(request)), request.getSpec(), request.hasSent());
     }
 
     private ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {

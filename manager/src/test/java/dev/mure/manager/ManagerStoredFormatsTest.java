@@ -527,7 +527,8 @@ class ManagerStoredFormatsTest {
     @Test
     void readsWhichContentAnUpdatedConfigWasDeployedWith() throws Exception {
         try (InputStream version = resource("updated-config.version")) {
-            assertThat(DeployedContent.matches(FileVersion.parseFrom(version), ByteString.copyFromUtf8("one"))).isTrue();
+            assertThat(DeployedContent.matches(FileVersion.parseFrom(version), ByteString.copyFromUtf8("one")))
+                    .isTrue();
         }
     }
 

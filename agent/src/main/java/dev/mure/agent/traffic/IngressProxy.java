@@ -131,7 +131,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                 ? Optional.of(TransparentDialer.newEventLoops(NettyRuntime.availableProcessors()))
                 : Optional.empty();
         TcpProxy transparentProxy = transparentLoops
-                .map(group -> new TcpProxy(group, binding -> new EpollServerSocketChannel(binding.family()), loadBalancer,
+                .map(group -> new TcpProxy(group, binding -> new EpollServerSocketChannel(binding.family()),
+                        loadBalancer,
                         new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter))
                 .orElse(tcpProxy);
         createHttpProxy = () -> httpProxy =

@@ -94,7 +94,8 @@ final class PortKeys {
         MureExtension.apply(value.get(MureExtension.KEY), port);
         boolean ingress = !value.get("mode").text().equals("host");
         if (!ingress && (!port.getOnlyAt().isEmpty() || port.getClientAddressKept())) {
-            throw value.error("host_ip and client_address_kept can't be used with mode: host: delete them, or the mode");
+            throw value
+                    .error("host_ip and client_address_kept can't be used with mode: host: delete them, or the mode");
         }
         return new PortEntry(ingress, port.getProtocol(), port.getTargetPort(), port.getPublishedPort(),
                 port.getOnlyAt(), port.getClientAddressKept());

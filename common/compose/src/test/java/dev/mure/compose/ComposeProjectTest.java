@@ -54,7 +54,8 @@ class ComposeProjectTest {
     @Test
     void refusesInternalOnAnExternalNetwork() throws IOException {
         ComposeProject project =
-                load("services: {web: {image: web, networks: [a]}}\nnetworks: {a: {external: true, internal: true}}", true);
+                load("services: {web: {image: web, networks: [a]}}\nnetworks: {a: {external: true, internal: true}}",
+                        true);
 
         assertThatThrownBy(() -> project.stack("shop"))
                 .hasMessageContaining("networks.a.internal: an external network is used as it is: delete the key");

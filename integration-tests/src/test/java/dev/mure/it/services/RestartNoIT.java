@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Deploys a set-up container and a server, both with {@code restart: "no"}, to a real engine. */
+/** Deploys a set-up container and a server, both with {@code restart: "no"}, to a real engine without the default network. */
 @Tag("long")
 @Tag("services")
 class RestartNoIT {

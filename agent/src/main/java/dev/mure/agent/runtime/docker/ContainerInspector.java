@@ -111,9 +111,8 @@ final class ContainerInspector {
     }
 
     private boolean exitedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
-        return found.finishedAt().isPresent() && EngineInstance.of(engine, QUERY_TIMEOUT)
-                .filter(instance -> instance.startedAfter(found.finishedAt().get(), Instant.now()))
-                .isPresent();
+        return found.finishedAt().isPresent()
+                && EngineInstance.hasRestartedSince(found.finishedAt().get(), engine, QUERY_TIMEOUT);
     }
 
     /** Empty for a container on the host network, where other processes listen too. */

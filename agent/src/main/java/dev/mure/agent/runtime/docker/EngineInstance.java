@@ -3,6 +3,9 @@ package dev.mure.agent.runtime.docker;
 import com.github.dockerjava.api.model.Network;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -25,20 +28,35 @@ record EngineInstance(Instant startedAt) {
     private static final String DEFAULT_NETWORK = "bridge";
 
     /**
-     * Returns the current run; empty for an engine without the default network, or behind a proxy that forbids listing
-     * networks.
+     * True if a container that exited at this time terminated with an earlier run. False if that is unknown, as behind
+     * a proxy that forbids listing networks.
      */
-    static Optional<EngineInstance> of(EngineConnection engine, Duration timeout)
+    static boolean hasRestartedSince(Instant exitTime, EngineConnection engine, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list networks", timeout,
+            Optional<EngineInstance> ofNetwork = engine.call("list networks", timeout,
                     docker -> docker.listNetworksCmd().withNameFilter(DEFAULT_NETWORK).exec().stream()
                             .filter(network -> DEFAULT_NETWORK.equals(network.getName()))
                             .map(Network::getCreated)
                             .findFirst()
                             .map(created -> new EngineInstance(created.toInstant())));
+            boolean restarted = ofNetwork.or(() -> engine.socket().flatMap(EngineInstance::ofSocket))
+                    .filter(instance -> instance.startedAfter(exitTime, Instant.now())).isPresent();
+            // A socket is also new after a restart that the containers survived.
+            return restarted && (ofNetwork.isPresent() || !engine.call("info", timeout,
+                    docker -> Boolean.TRUE.equals(docker.infoCmd().exec().getRawValues().get("LiveRestoreEnabled"))));
         } catch (EngineConnection.EngineApiException e) {
             log.debug("Cannot determine the engine's start time", e);
+            return false;
+        }
+    }
+
+    /** An engine without the default network has created its socket at its start, or systemd has at the host's. */
+    private static Optional<EngineInstance> ofSocket(Path socket) {
+        try {
+            return Optional.of(new EngineInstance(Files.getLastModifiedTime(socket).toInstant()));
+        } catch (IOException e) {
+            log.debug("Cannot determine the age of the engine's socket", e);
             return Optional.empty();
         }
     }

@@ -52,13 +52,15 @@ public final class HostAccess {
      */
     public static List<String> essentialSettings(TaskSpec task) {
         ContainerSpec container = task.getContainer();
-        return settings(TaskSpec.newBuilder().addAllPreStop(task.getPreStopList()).setContainer(ContainerSpec.newBuilder()
-                .setPrivileged(container.getPrivileged())
-                .setRuntime(container.getRuntime())
-                .addAllSecurityOptions(
-                        container.getSecurityOptionsList().stream().filter(SecurityOptions::isProfile).toList())
-                .addAllDevices(container.getDevicesList())
-                .addAllDeviceRequests(container.getDeviceRequestsList())).build());
+        return settings(TaskSpec.newBuilder().addAllPreStop(task.getPreStopList())
+                .setContainer(ContainerSpec.newBuilder()
+                        .setPrivileged(container.getPrivileged())
+                        .setRuntime(container.getRuntime())
+                        .addAllSecurityOptions(
+                                container.getSecurityOptionsList().stream().filter(SecurityOptions::isProfile).toList())
+                        .addAllDevices(container.getDevicesList())
+                        .addAllDeviceRequests(container.getDeviceRequestsList()))
+                .build());
     }
 
     public static boolean isRequested(TaskSpec task) {

@@ -10,7 +10,8 @@ public final class SecurityOptions {
             + " label=disable, label=type:TYPE (or user, role, level) or systempaths=unconfined";
     private static final String SECCOMP = "seccomp=";
     private static final Pattern BUILT_IN_SECCOMP = Pattern.compile("seccomp=(?:unconfined|builtin)");
-    private static final Pattern PROFILE = Pattern.compile("(?s)(?:seccomp|apparmor|label)=(?!(?:unconfined|disable)$).+");
+    private static final Pattern PROFILE =
+            Pattern.compile("(?s)(?:seccomp|apparmor|label)=(?!(?:unconfined|disable)$).+");
     private static final Pattern VALID = Pattern.compile("(?s)no-new-privileges(?:=false)?|apparmor=\\S+"
             + "|seccomp=(?:unconfined|builtin|\\{.*\\})|label=(?:disable|(?:user|role|type|level|filetype):\\S+)"
             + "|systempaths=unconfined|writable-cgroups=(?:true|false)");

@@ -122,7 +122,10 @@ final class KeptProtections {
         if (change.isLoss()) {
             Domain unprotected = change.after().toBuilder().setName(change.name()).build();
             // A label is the whole domain, whereas the flag keeps the protections that it does not name.
-            String domain = DomainText.format(unprotected) + (DomainLabels.keyOf(spec.getLabelsList(), change.address()).isPresent() ? "" : change.removalOptions());
+            String domain = DomainText.format(unprotected)
+                    + (DomainLabels.keyOf(spec.getLabelsList(), change.address()).isPresent()
+                            ? ""
+                            : change.removalOptions());
             String flag = unprotected.getPath().equals(change.path())
                     ? DomainLabels.updateFlag(spec.getLabelsList(), change.address(), domain)
                     : "--domain-rm " + ShellQuoting.quote(change.address());

@@ -498,7 +498,8 @@ class DockerSpecsTest extends HttpServerFixture {
         String laxer = withPrivileges("{'NoNewPrivileges':true,'AppArmor':{'Mode':'disabled'}}");
         assertThat(send("POST", "/services/create", spec).text()).contains("seccomp=profile-", "cannot be applied");
         assertThat(post("/services/create", laxer).get("Warnings").toString()).contains("swarm update --host-access");
-        assertThat(send("POST", "/services/web/update?version=" + version(), spec).text()).contains("cannot be applied");
+        assertThat(send("POST", "/services/web/update?version=" + version(), spec).text())
+                .contains("cannot be applied");
         enableHostAccess();
 
         update(inspect().get("Spec").toString());

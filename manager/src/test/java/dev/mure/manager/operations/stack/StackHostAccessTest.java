@@ -80,7 +80,8 @@ class StackHostAccessTest {
         shop.updateManually("web", StackHostAccessTest::unconfined).createStandalone("job", "job:1",
                 StackHostAccessTest::unconfined);
         assertThat(shop.storedService("web").getRevision()).isEqualTo(1);
-        assertThat(shop.spec("job").getTask().getContainer().getSecurityOptionsList()).containsExactly("no-new-privileges");
+        assertThat(shop.spec("job").getTask().getContainer().getSecurityOptionsList())
+                .containsExactly("no-new-privileges");
     }
 
     @Test

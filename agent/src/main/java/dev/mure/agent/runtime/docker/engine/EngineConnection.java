@@ -15,6 +15,7 @@ import dev.mure.agent.runtime.TimedCall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -100,6 +101,12 @@ public final class EngineConnection implements AutoCloseable {
         this.address = address;
         this.config = configBuilder().build();
         this.http = newHttpClient();
+    }
+
+    /** Returns the engine's socket; empty if it is reached over TCP. */
+    public Optional<Path> socket() {
+        return Optional.of(config.getDockerHost()).filter(host -> "unix".equals(host.getScheme()))
+                .map(host -> Path.of(host.getPath()));
     }
 
     /** Ignores the user's `config.json`: the library reads it only once, and a malformed file would crash the agent. */

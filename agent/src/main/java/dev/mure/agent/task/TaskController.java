@@ -151,9 +151,8 @@ final class TaskController {
         boolean cancelled = TaskStateOrder.requiresStop(latest.getDesired().getState());
         predecessor = cancelled ? "" : latest.getDesired().getStartAfterStopOf();
         deleted = false;
-        boolean healthDiffers = observed == TaskState.TASK_STATE_RUNNING
-                && latest.getContainer().getProvisionalHealth() != probes.provisional();
-        if (initial && (healthDiffers || TaskStateOrder.isBefore(latest.getObserved(), observed))) {
+        boolean probesDiffer = observed == TaskState.TASK_STATE_RUNNING && probes.differsFrom(latest.getContainer());
+        if (initial && (probesDiffer || TaskStateOrder.isBefore(latest.getObserved(), observed))) {
             reporter.resend(observed);
         }
         observed = TaskStateOrder.max(observed, latest.getObserved());
@@ -335,6 +334,10 @@ final class TaskController {
         if (!(health instanceof ContainerHealth.Unhealthy) && stops.progress(taskId).isPresent()) {
             // A signal cannot be taken back, even if the check passes again or a restarted agent has lost its result.
             health = new ContainerHealth.Unhealthy("it had already received its stop signal");
+        } else if (health instanceof ContainerHealth.Unhealthy && TaskProbes.keepsUnhealthy(assignment)
+                && stops.get(taskId).isEmpty()) {
+            // A kept task stays in its state until its check passes. If it exits meanwhile, that is its own doing.
+            health = new ContainerHealth.Starting();
         }
         if (deleted) {
             TaskState known = TaskStateOrder.max(observed, TaskState.TASK_STATE_SHUTDOWN);

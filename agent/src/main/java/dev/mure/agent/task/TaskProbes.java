@@ -7,17 +7,20 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.task.probe.CheckObserver;
 import dev.mure.agent.task.probe.ListenerProber;
 import dev.mure.agent.task.probe.PortProber;
+import dev.mure.agent.task.probe.PrimaryProber;
 import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.LastCheck;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
 
 /**
- * Runs a task's health probe and port probes while its container runs, and derives the task's health. Guarded by the
+ * Runs a task's health probe, port probes and primary command while its container runs, and derives the task's health. Guarded by the
  * lock of its {@link TaskController}.
  */
 final class TaskProbes {
@@ -27,6 +30,10 @@ final class TaskProbes {
     private final CheckObserver checks;
     private final PortProber portProber;
     private final ListenerProber listenerProber;
+    private final PrimaryProber primaryProber;
+    private PrimaryProber.Result role = PrimaryProber.Result.NONE;
+    /** The check that made the task unhealthy; present while the task is kept. */
+    private Optional<LastCheck> keptAfter = Optional.empty();
     private PortProber.Result ports = PortProber.Result.NONE;
     private ListenerProber.Result listener = ListenerProber.Result.NONE;
     private String warning = "";
@@ -43,14 +50,21 @@ final class TaskProbes {
         checks = new CheckObserver(settings.checkReportDelay(), onChange);
         portProber = new PortProber(runtime, onChange);
         listenerProber = new ListenerProber(runtime, onChange);
+        primaryProber = new PrimaryProber(scope, runtime, onChange);
     }
 
     /** Starts or stops the probes and takes their results. Returns true if a result for the status has changed. */
     boolean update(TrackedContainer container, Assignment assignment, TaskState observed) {
+        if (provisional.isEmpty() && assignment.hasDesired()) {
+            adopt(assignment.getContainer());
+        }
         Optional<ContainerRef> running = container.running();
         if (running.isPresent()) {
+            prober.setKeepsUnhealthy(keepsUnhealthy(assignment));
             prober.start(running.get(), assignment.getSpec().getContainer().getHealth(),
-                    observed == TaskState.TASK_STATE_RUNNING);
+                    observed == TaskState.TASK_STATE_RUNNING && keptAfter.isEmpty());
+            primaryProber.watch(running.get(), assignment.getSpec().getPrimaryCommandList(), assignment.getRoleQuery(),
+                    role);
             portProber.watch(running.get(), assignment.getDomainPortsList(), assignment.getContainer());
             if (assignment.getAddressesCount() > 0 && assignment.getDomainPortsCount() == 0
                     && health(container, assignment) instanceof ContainerHealth.None) {
@@ -62,7 +76,12 @@ final class TaskProbes {
         PortProber.Result previousPorts = ports;
         ListenerProber.Result previousListener = listener;
         String previousWarning = warning;
+        PrimaryProber.Result previousRole = role;
+        Optional<LastCheck> previouslyKeptAfter = keptAfter;
         if (container.isRunning()) {
+            role = primaryProber.result();
+            updateKept(health(container, assignment),
+                    keepsUnhealthy(assignment) && observed == TaskState.TASK_STATE_RUNNING);
             ports = portProber.result();
             listener = listenerProber.result();
             // Until its first probe passes, a restarted agent keeps what the previous one reported.
@@ -71,7 +90,40 @@ final class TaskProbes {
         boolean provisionalChanged = assignment.hasDesired() && updateProvisional(container, assignment, observed);
         boolean checkChanged = updateLastCheck(container, assignment, observed);
         return provisionalChanged || checkChanged || !ports.equals(previousPorts) || !listener.equals(previousListener)
-                || !warning.equals(previousWarning);
+                || !warning.equals(previousWarning) || !role.equals(previousRole)
+                || !keptAfter.equals(previouslyKeptAfter);
+    }
+
+    /** Takes over what an earlier agent has reported. */
+    private void adopt(ContainerStatus reported) {
+        role = PrimaryProber.Result.of(reported);
+        keptAfter = Optional.of(reported.getLastCheck()).filter(_ -> reported.getUnhealthy());
+    }
+
+    static boolean keepsUnhealthy(Assignment assignment) {
+        return assignment.getSpec().getUnhealthyAction() == TaskSpec.UnhealthyAction.KEEP;
+    }
+
+    /** Only a passed check returns a kept task to the routes: neither an agent's restart nor a new setting does. */
+    private void updateKept(ContainerHealth health, boolean mayKeep) {
+        if (health instanceof ContainerHealth.Unhealthy(String output, _) && mayKeep && keptAfter.isEmpty()) {
+            keptAfter = Optional.of(
+                    LastCheck.newBuilder().setOutcome("unhealthy").setOutput(output).setNumber(1).build());
+        } else if (health instanceof ContainerHealth.Healthy) {
+            keptAfter = Optional.empty();
+        }
+    }
+
+    /** Adds the role of a running container to its status, and whether it is kept. */
+    void describeRunning(ContainerStatus.Builder status) {
+        status.setPrimary(role.primary()).setAnsweredRoleQuery(role.answeredQuery());
+        keptAfter.ifPresent(check -> status.setUnhealthy(true).setLastCheck(check));
+    }
+
+    /** True if the managers lack a result that can change while the task is RUNNING. */
+    boolean differsFrom(ContainerStatus known) {
+        return known.getProvisionalHealth() != provisional() || known.getUnhealthy() != keptAfter.isPresent()
+                || !PrimaryProber.Result.of(known).equals(role);
     }
 
     /** Returns true if the result has changed. A task has one only while it waits for its check to pass. */
@@ -124,6 +176,7 @@ final class TaskProbes {
         checks.stop();
         portProber.stop();
         listenerProber.stop();
+        primaryProber.stop();
     }
 
     PortProber.Result ports() {

@@ -175,9 +175,12 @@ final class TaskStatusReporter {
             status.setHealthCheckWaitMillis(checkWait.toMillis());
         }
         switch (state) {
-            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
-                    .addAllOpenPorts(probes.ports().open()).addAllClosedPorts(probes.ports().closed())
-                    .setProbeWarning(truncate(probes.warning()));
+            case ContainerState.Running(long pid) -> {
+                status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
+                        .addAllOpenPorts(probes.ports().open()).addAllClosedPorts(probes.ports().closed())
+                        .setProbeWarning(truncate(probes.warning()));
+                probes.describeRunning(status);
+            }
             case ContainerState.Exited(int code, _, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {

@@ -50,10 +50,11 @@ public final class SlotCounts {
         return running + completedCount(progress);
     }
 
-    /** A task that fails its health check after an early pass does not count. */
+    /** A task that fails its health check does not count, after an early pass or because it is kept. */
     static boolean isRunning(TaskView view) {
         return isActive(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING
-                && view.getTask().getStatus().getContainer().getProvisionalHealth() != ProvisionalHealth.FAILING;
+                && view.getTask().getStatus().getContainer().getProvisionalHealth() != ProvisionalHealth.FAILING
+                && !view.getTask().getStatus().getContainer().getUnhealthy();
     }
 
     /** True if all tasks have completed, so that nothing is left to monitor. */

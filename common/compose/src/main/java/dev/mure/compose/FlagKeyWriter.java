@@ -34,7 +34,7 @@ record FlagKeyWriter(FlagKeys section) {
         if (formatter == null) {
             return FieldValues.write(value, Objects.requireNonNull(field));
         }
-        List<?> elements = value instanceof List<?> list ? list : List.of(value);
+        List<?> elements = value instanceof List<?> list && key.kind() != FlagKeys.Kind.TEXT ? list : List.of(value);
         List<YamlValue> items = elements.stream().map(formatter).filter(text -> !text.isEmpty())
                 .map(text -> text.matches("[1-9][0-9]*") ? YamlValue.NULL.withUnquoted(text) : YamlValue.of(text))
                 .toList();

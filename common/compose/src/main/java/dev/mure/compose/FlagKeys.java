@@ -42,7 +42,7 @@ public record FlagKeys(List<Key> keys, Map<String, String> composeKeys, List<Str
      *
      * @param name the flag's name without dashes
      * @param field the path of the field that the flag sets
-     * @param formatter writes the field's value, or one element, as the flag takes it, or returns an empty string; null
+     * @param formatter writes the field's value, or one element if the key takes a list, as the flag takes it, or returns an empty string; null
      *     if the flag takes the notation of the nested form
      */
     public record Key(String name, Kind kind, String field, @Nullable Function<Object, String> formatter) {}

@@ -15,6 +15,7 @@ import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Route;
 import dev.mure.v1.ServeOrder;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.VolumeOrder;
 
 /**
@@ -60,6 +61,8 @@ public enum Feature {
     CONFIG_COMPARISON(22),
     /** Agents copy the volumes of a group in one pause. */
     BACKUP_GROUPS(ServeOrder.getDescriptor(), ServeOrder.GROUP_ID_FIELD_NUMBER),
+    /** Agents run a primary command, and answer role queries. */
+    PRIMARY_COMMAND(TaskSpec.getDescriptor(), TaskSpec.PRIMARY_COMMAND_FIELD_NUMBER),
     ALLOW_LISTS(Domain.getDescriptor(), Domain.ALLOW_FIELD_NUMBER);
 
     private final int level;

@@ -1,7 +1,6 @@
 package dev.mure.spec;
 
 import dev.mure.features.ProtoTime;
-import dev.mure.node.ShellQuoting;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupPolicy;
@@ -38,7 +37,6 @@ public enum BackupSetting {
     public static final String S3_NOTATION = "s3=URL,credentials=SECRET,password=SECRET";
 
     private static final String CLUSTER = "cluster";
-    private static final List<String> SHELL = List.of("/bin/sh", "-c");
     private static final Pattern COUNT = Pattern.compile("(last|hourly|daily|weekly|monthly)=([0-9]{1,6})");
 
     private final String key;
@@ -106,12 +104,7 @@ public enum BackupSetting {
             case KEEP -> policy.setKeep(text.isEmpty() ? BackupPolicies.DEFAULT_KEEP : parseRetention(text));
             case MAX_PAUSE -> policy.setMaxPause(
                     ProtoTime.toProto(text.isEmpty() ? BackupPolicies.DEFAULT_MAX_PAUSE : parseDuration(text)));
-            case BEFORE -> {
-                policy.clearBefore();
-                if (!text.isEmpty()) {
-                    policy.addAllBefore(SHELL).addBefore(text);
-                }
-            }
+            case BEFORE -> policy.clearBefore().addAllBefore(ShellCommand.of(text));
             case READ_BACK -> {
                 policy.clearReadBack();
                 if (!text.isEmpty()) {
@@ -131,7 +124,7 @@ public enum BackupSetting {
             case KEEP -> Stream.of(formatRetention(policy.getKeep()));
             case MAX_PAUSE -> Stream.of(
                     policy.hasMaxPause() ? GoDuration.format(ProtoTime.toDuration(policy.getMaxPause())) : "");
-            case BEFORE -> Stream.of(formatCommand(policy.getBeforeList()));
+            case BEFORE -> Stream.of(ShellCommand.format(policy.getBeforeList()));
             case READ_BACK -> Stream.of(policy.hasReadBack() ? String.valueOf(policy.getReadBack()) : "");
             case NODE -> Stream.of(policy.getNode());
         };
@@ -204,11 +197,5 @@ public enum BackupSetting {
             throw new InvalidSpecException(
                     key + ": " + SpecValidation.quote(text) + " is not valid: write " + GoDuration.EXPECTED);
         }
-    }
-
-    private static String formatCommand(List<String> command) {
-        return command.size() == SHELL.size() + 1 && command.subList(0, SHELL.size()).equals(SHELL)
-                ? command.getLast()
-                : command.stream().map(ShellQuoting::quote).collect(Collectors.joining(" "));
     }
 }

@@ -142,6 +142,9 @@ public final class SpecDefaults {
                         .map(SpecDefaults::complete).distinct().toList())
                 .clearNetworks()
                 .addAllNetworks(NetworkValidation.complete(task.getNetworksList()));
+        if (task.getUnhealthyAction() == TaskSpec.UnhealthyAction.REPLACE) {
+            builder.clearUnhealthyAction(); // Older agents honour the default too.
+        }
         Resources resources = withoutEmptyParts(withoutEmptyReservations(task.getResources()));
         if (resources.equals(Resources.getDefaultInstance())) {
             builder.clearResources();

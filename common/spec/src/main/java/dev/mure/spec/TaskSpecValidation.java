@@ -57,7 +57,17 @@ final class TaskSpecValidation {
         checkRestart(task.getRestart(), problems.field("restart"));
         checkPlacement(task.getPlacement(), problems.field("placement"));
         checkResources(task.getResources(), problems.field("resources"));
+        checkPrimaryCommand(task.getPrimaryCommandList(), problems.field("primary_command", "primary-cmd"));
+        problems.field("unhealthy_action", "unhealthy-action").require(
+                task.getUnhealthyAction() != TaskSpec.UnhealthyAction.UNRECOGNIZED,
+                "the action is not known to this manager: use replace or keep");
         EngineValidation.check(task, problems);
+    }
+
+    private static void checkPrimaryCommand(List<String> command, ProblemCollector problems) {
+        problems.checkNoNul(command);
+        problems.require(command.isEmpty() || !command.getFirst().isBlank(),
+                "the program's name is empty: give a command, or none");
     }
 
     static void checkImage(String image, ProblemCollector container) {

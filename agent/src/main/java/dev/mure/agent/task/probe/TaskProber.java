@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes the container of one task on a virtual thread, until the task is unhealthy or the prober is stopped. Any
+ * Probes the container of one task on a virtual thread, until the prober is stopped. An unhealthy task is probed only
+ * if it is kept. Any
  * thread may read the health; calls of {@link #start} and {@link #stop} must not overlap.
  */
 public final class TaskProber {
@@ -35,6 +36,7 @@ public final class TaskProber {
     private final Duration retryDelay;
     private final Runnable onChange;
     private @Nullable Thread thread;
+    private volatile boolean keepsUnhealthy;
     private volatile ContainerHealth health = new ContainerHealth.Starting();
     private volatile Optional<String> warning = Optional.empty();
     private volatile Optional<FailedCheck> lastFailure = Optional.empty();
@@ -89,6 +91,11 @@ public final class TaskProber {
         }
     }
 
+    /** Sets whether an unhealthy task may become healthy again. */
+    public void setKeepsUnhealthy(boolean keeps) {
+        keepsUnhealthy = keeps;
+    }
+
     /** Stops probing, and retains the last health. Does not block. */
     public void stop() {
         if (thread != null) {
@@ -100,7 +107,10 @@ public final class TaskProber {
         long origin = System.nanoTime();
         ProbeSchedule schedule = initial;
         try {
-            while (!(schedule.state().health() instanceof ContainerHealth.Unhealthy)) {
+            while (true) {
+                while (health instanceof ContainerHealth.Unhealthy && !keepsUnhealthy) {
+                    Thread.sleep(retryDelay);
+                }
                 TimeUnit.NANOSECONDS.sleep(schedule.delay(System.nanoTime() - origin));
                 long began = System.nanoTime() - origin;
                 boolean failureCounts = runtime.countsFailedCheck(Instant.now());

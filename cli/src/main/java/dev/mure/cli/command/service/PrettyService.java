@@ -15,6 +15,7 @@ import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.ScheduleText;
+import dev.mure.spec.ShellCommand;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.domain.DrainPeriod;
@@ -77,6 +78,12 @@ final class PrettyService {
         }
         if (spec.hasMaxUnavailable()) {
             text.append("\n Max unavailable:\t").append(ShareText.format(spec.getMaxUnavailable()));
+        }
+        if (spec.getTask().getPrimaryCommandCount() > 0) {
+            text.append("\n Primary command:\t").append(ShellCommand.format(spec.getTask().getPrimaryCommandList()));
+        }
+        if (spec.getTask().getUnhealthyAction() == TaskSpec.UnhealthyAction.KEEP) {
+            text.append("\n Unhealthy action:\tkeep");
         }
         if (spec.hasShareVolumes()) {
             text.append("\n Share volumes:\t").append(spec.getShareVolumes());

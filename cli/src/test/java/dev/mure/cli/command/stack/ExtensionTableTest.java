@@ -71,6 +71,8 @@ class ExtensionTableTest {
                   update-pause-after:
                     - 2
                     - 50%
+                  primary-cmd: is-leader | grep -q yes
+                  unhealthy-action: keep
                   volume-elsewhere: true
                   share-volumes: false
                   restart-max-delay: 1m0s

@@ -2,8 +2,10 @@ package dev.mure.manager.api.dispatcher;
 
 import com.google.common.collect.Sets;
 import dev.mure.manager.planning.rollout.PullAhead;
+import dev.mure.manager.planning.rollout.RoleQueries;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.ServiceLogins;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.DomainReadiness;
@@ -58,6 +60,7 @@ final class AffectedSessions {
         delta.objects().forEach(id -> affected.addObject(before, after, id));
         affected.addLeavingTasks(before, after, delta);
         affected.addPulls(before, after, delta);
+        affected.addRoleQueries(before, after, delta);
         if (!delta.objects().isEmpty() || !delta.nodes().isEmpty()) {
             affected.nodeIds.addAll(NodeVolumeOrders.busyNodeIds(after));
         }
@@ -131,6 +134,18 @@ final class AffectedSessions {
             Sets.symmetricDifference(PullAhead.byOldTask(before, serviceId).entrySet(),
                     PullAhead.byOldTask(after, serviceId).entrySet())
                     .forEach(pull -> after.task(pull.getKey()).ifPresent(this::addTask));
+        }
+    }
+
+    /** A role query depends on the rollout, and on the other tasks of the slot. */
+    private void addRoleQueries(ClusterState before, ClusterState after, StateDelta delta) {
+        for (String serviceId : delta.services()) {
+            if (after.service(serviceId).filter(service -> TaskPolicies.hasPrimaryCommand(after, service))
+                    .isPresent()) {
+                after.tasksOfService(serviceId).stream()
+                        .filter(task -> RoleQueries.of(before, task) != RoleQueries.of(after, task))
+                        .forEach(this::addTask);
+            }
         }
     }
 

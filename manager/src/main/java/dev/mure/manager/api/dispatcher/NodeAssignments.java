@@ -3,6 +3,7 @@ package dev.mure.manager.api.dispatcher;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.node.AgentCompatibility;
+import dev.mure.manager.planning.rollout.RoleQueries;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.service.ServiceLogins;
@@ -203,6 +204,7 @@ final class NodeAssignments {
                 .setShutdownDelayed(DeferredStops.isDelayed(state, task))
                 .setDiscardLog(!KeptLogs.areKept(state, task.getServiceId()))
                 .setTimedOut(!TaskStates.isTerminal(task) && RunTimers.stopReason(state, task).isPresent())
+                .setRoleQuery(RoleQueries.of(state, task))
                 .addAllAddresses(task.getAddressesList())
                 .addAllVolumeGenerations(VolumeRecords.expectedGenerations(state, task))
                 .setObserved(task.getStatus().getState())

@@ -30,6 +30,7 @@ public final class AllowedFields {
 
     private static final Map<Descriptor, Set<String>> ALLOWED = Map.of(
             ServiceSpec.getDescriptor(), Set.of("max_unavailable"),
+            TaskSpec.getDescriptor(), Set.of("primary_command", "unhealthy_action"),
             ContainerSpec.getDescriptor(), Set.of("image", "pushed_image", "command", "args", "env"),
             LifecycleHook.getDescriptor(), Set.of("command", "dir", "env"),
             ReplicatedMode.getDescriptor(), Set.of("replicas"),

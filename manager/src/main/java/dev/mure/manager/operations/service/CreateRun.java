@@ -104,10 +104,11 @@ public record CreateRun(String id, String taskId, CreateRunRequest request) impl
     /**
      * Proxies find containers by their labels, and a host name may be the name by which the command looks for the
      * service. Reservations of CPU and memory are dropped, because the service may have reserved most of its node.
-     * Stop hooks act for a member of the service, which the task is not.
+     * Stop hooks, the primary command and the unhealthy action are for a member of the service, which the task is not.
      */
     private TaskSpec withoutTraffic(TaskSpec original) {
-        TaskSpec.Builder spec = original.toBuilder().clearPorts().clearPreStop();
+        TaskSpec.Builder spec =
+                original.toBuilder().clearPorts().clearPreStop().clearPrimaryCommand().clearUnhealthyAction();
         spec.getNetworksBuilderList().forEach(NetworkAttachment.Builder::clearAliases);
         spec.getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
         spec.getResourcesBuilder().getReservationsBuilder().clearNanoCpus().clearMemoryBytes();

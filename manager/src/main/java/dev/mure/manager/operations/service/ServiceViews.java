@@ -192,10 +192,10 @@ public final class ServiceViews {
                 : service.getReplicated().getReplicas();
     }
 
-    /** Counts the running tasks, excluding those on nodes that are down. */
+    /** Counts the running tasks, excluding unhealthy ones and those on nodes that are down. */
     public int runningTasks(Service service) {
         return (int) state.tasksOfService(service.getId()).stream()
-                .filter(task -> EffectiveTaskState.isRunning(state, task)).count();
+                .filter(task -> EffectiveTaskState.isAvailable(state, task)).count();
     }
 
     public TaskView task(Task task, Cell cell) {

@@ -129,7 +129,7 @@ public final class NodeReadiness {
     private boolean isBack(Task task) {
         boolean gone = agent.filter(AgentResponse::hasReadinessChecked).map(AgentResponse::getReadinessChecked)
                 .filter(checked -> !checked.getRunningTaskIdsList().contains(task.getId())).isPresent();
-        return EffectiveTaskState.isRunning(state, task) && !gone && !TaskStates.failsAfterEarlyPass(task)
+        return EffectiveTaskState.isRunning(state, task) && !gone && !TaskStates.failsCheck(task)
                 && !SlotCauses.mayBeCrashLooping(task, nowMillis);
     }
 }

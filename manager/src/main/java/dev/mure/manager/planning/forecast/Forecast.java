@@ -67,8 +67,9 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
      * @param fromNodeId the node of the old task; empty if it has none
      * @param toNodeId the node of the new task; empty if it would be unschedulable
      * @param order STOP_FIRST or START_FIRST
+     * @param primary true if the old task is a primary
      */
-    public record Move(int slot, String fromNodeId, String toNodeId, UpdateConfig.Order order) {}
+    public record Move(int slot, String fromNodeId, String toNodeId, UpdateConfig.Order order, boolean primary) {}
 
     /**
      * Runs the planners in virtual time until the service is idle. Pauses between stages are resumed automatically.

@@ -153,7 +153,8 @@ final class MoveLog {
                 .map(wave -> new Wave(wave.orders.entrySet()
                         .stream()
                         .map(slot -> new Move(slot.getKey(), oldTask(slot.getKey()).map(Task::getNodeId).orElse(""),
-                                newNodeId(finalState, slot.getKey()), slot.getValue()))
+                                newNodeId(finalState, slot.getKey()), slot.getValue(),
+ oldTask(slot.getKey()).filter(TaskStates::isPrimary).isPresent()))
                         .toList(), wave.pause, List.copyOf(wave.shares)))
                 .toList();
     }

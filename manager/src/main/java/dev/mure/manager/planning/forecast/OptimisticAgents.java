@@ -1,6 +1,8 @@
 package dev.mure.manager.planning.forecast;
 
 import dev.mure.manager.planning.node.HeldNodes;
+import dev.mure.manager.planning.rollout.RoleQueries;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.state.store.ClusterState;
@@ -24,7 +26,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Simulates agents on which nothing fails. A task that is asked to stop does so after its shutdown delay; preparing and
- * starting each take half of the service's start time. Tasks on nodes that are not ready make no progress.
+ * starting each take half of the service's start time. Tasks on nodes that are not ready make no progress. No
+ * role moves.
  */
 final class OptimisticAgents {
 
@@ -70,6 +73,16 @@ final class OptimisticAgents {
         }
     }
 
+    /** Schedules the answers to the role queries of changed services. */
+    void onServicesChanged(ClusterState state, Collection<String> serviceIds, long nowMillis) {
+        for (String id : serviceIds) {
+            if (state.service(id).filter(service -> TaskPolicies.hasPrimaryCommand(state, service)).isPresent()) {
+                DelayedStops delays = new DelayedStops(state);
+                state.tasksOfService(id).forEach(task -> schedule(state, delays, task, nowMillis));
+            }
+        }
+    }
+
     /** Schedules transitions for all tasks. */
     void scheduleAll(ClusterState state, long nowMillis) {
         DelayedStops delays = new DelayedStops(state);
@@ -97,7 +110,7 @@ final class OptimisticAgents {
         long start = startMillis.applyAsLong(task.getServiceId());
         return switch (to) {
             case TASK_STATE_READY -> start / 2;
-            case TASK_STATE_RUNNING -> start - start / 2;
+            case TASK_STATE_RUNNING -> TaskStates.isRunning(task) ? 0 : start - start / 2;
             default -> 0;
         };
     }
@@ -112,6 +125,9 @@ final class OptimisticAgents {
         }
         if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return Optional.of(TaskState.TASK_STATE_READY);
+        }
+        if (RoleQueries.isUnanswered(state, task)) {
+            return Optional.of(observed);
         }
         boolean mayStart = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal).orElse(true);
@@ -158,12 +174,17 @@ final class OptimisticAgents {
     }
 
     private static Mutation observation(ClusterState state, Task task, TaskState to) {
+        TaskStatus.Builder status = TaskStatus.newBuilder().setState(to);
+        if (RoleQueries.isUnanswered(state, task)) {
+            status.setContainer(
+                    task.getStatus().getContainer().toBuilder().setAnsweredRoleQuery(RoleQueries.of(state, task)));
+        }
         return Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder()
                         .setTaskId(task.getId())
                         .setNodeId(task.getNodeId())
                         .setSessionId(state.node(task.getNodeId()).map(node -> node.getSession().getId()).orElse(""))
-                        .setStatus(TaskStatus.newBuilder().setState(to)))
+                        .setStatus(status))
                 .build();
     }
 }

@@ -124,6 +124,7 @@ final class VirtualCluster {
         Changes changes = Changes.between(state, applied.delta(), applied.state());
         state = applied.state();
         agents.onTasksChanged(state, applied.delta().tasks(), nowMillis);
+        agents.onServicesChanged(state, applied.delta().services(), nowMillis);
         return changes;
     }
 }

@@ -90,7 +90,7 @@ public final class Dependencies {
         long since = Long.MAX_VALUE;
         List<TaskStatus> ended = new ArrayList<>();
         for (Task task : state.tasksOfService(service.getId())) {
-            if (EffectiveTaskState.isRunning(state, task) && state.node(task.getNodeId())
+            if (EffectiveTaskState.isAvailable(state, task) && state.node(task.getNodeId())
                     .filter(node -> node.getSession().getLostClockMillis() == 0).isPresent()) {
                 since = Math.min(since, task.getStatus().getRunningClockMillis());
             } else if (task.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN

@@ -129,7 +129,7 @@ final class CurrentProblems {
     }
 
     private boolean isAnyRunning(Collection<Task> tasks) {
-        return tasks.stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+        return tasks.stream().anyMatch(task -> EffectiveTaskState.isAvailable(state, task));
     }
 
     /** Describes a failed run, with the output and advice of its finding unless the next run has started. */

@@ -29,6 +29,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +45,9 @@ import java.util.stream.Collectors;
  * immediately, because that causes no disruption.
  */
 final class EvictionPlanner implements Planner {
+
+    private static final Comparator<Task> KEPT_FIRST_PRIMARY_LAST =
+            Comparator.comparing((Task task) -> !TaskStates.isKeptUnhealthy(task)).thenComparing(TaskStates::isPrimary);
 
     private final IdSource ids;
 
@@ -130,7 +134,9 @@ final class EvictionPlanner implements Planner {
                 return;
             }
             slots.forEach(this::cancelUnneededSuccessor);
-            List<Slot> toEvict = slots.stream().filter(this::needsEviction).toList();
+            List<Slot> toEvict = slots.stream().filter(this::needsEviction)
+                    .sorted(Comparator.comparing(slot -> servingTask(slot).orElseThrow(), KEPT_FIRST_PRIMARY_LAST))
+                    .toList();
             if (toEvict.isEmpty()) {
                 return;
             }
@@ -147,9 +153,10 @@ final class EvictionPlanner implements Planner {
                 if (successor.isPresent()) {
                     if (mayStop(slot, old, successor.get(), budgetLeft)) {
                         plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-                        budgetLeft -= TaskStates.isRunning(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
+                        budgetLeft -= TaskStates.isAvailable(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
                     }
-                } else if (freeLanes > 0 && hasSingleTask(slot)) {
+                } else if ((freeLanes > 0 || TaskStates.isKeptUnhealthy(old)) && hasSingleTask(slot)) {
+                    // A kept task needs no lane: the slots that have one may be waiting for its part of the budget.
                     Optional<Task> failed = slot.lastFailedSuccessor(old);
                     long retryAt = failed.map(this::retryAtMillis).orElse(0L);
                     if (nowMillis < retryAt) {
@@ -209,11 +216,11 @@ final class EvictionPlanner implements Planner {
          */
         private boolean mayStop(Slot slot, Task old, Task successor, int budgetLeft) {
             if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
-                return TaskStates.isRunning(successor);
+                return TaskStates.isAvailable(successor) || (TaskStates.isRunning(successor) && !TaskStates.isAvailable(old));
             }
             boolean ready = !TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
             return (ready || waitsForNode(successor, old)) && slot.hasNoStoppingTasks(state)
-                    && !gate.isDataInUse(successor) && (budgetLeft > 0 || !TaskStates.isRunning(old));
+                    && !gate.isDataInUse(successor) && (budgetLeft > 0 || !TaskStates.isAvailable(old));
         }
 
         /**
@@ -245,7 +252,7 @@ final class EvictionPlanner implements Planner {
         }
 
         private boolean mayStartFirst(Task old) {
-            return TaskStates.isRunning(old) && allowsStartFirst() && gate.isOpenAlongside(old);
+            return TaskStates.isAvailable(old) && allowsStartFirst() && gate.isOpenAlongside(old);
         }
 
         /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -32,12 +33,15 @@ import java.util.Optional;
  */
 record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
 
-    /** Omits slots only if the service's rollout is under way, because the start of one examines all slots. */
+    /**
+     * Omits slots only if the service's rollout is under way, because the start of one examines all slots. Omits none
+     * if any of them may be a primary.
+     */
     static ActiveSlots of(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> underWay = state.rollout(service.getId())
                 .filter(rollout -> rollout.getToRevision() == service.getRevision()
                         && RolloutStates.isUnfinished(rollout));
-        return underWay.isPresent()
+        return underWay.isPresent() && !TaskPolicies.hasPrimaryCommand(state, service)
                 ? select(state, service, underWay.get(), nowMillis)
                 : new ActiveSlots(Slot.existingOf(state, service.getId()), new BitSet(), 0);
     }

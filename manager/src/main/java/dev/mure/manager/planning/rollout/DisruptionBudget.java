@@ -19,12 +19,13 @@ import java.util.OptionalLong;
 /**
  * Computes how many more running slots of a service may be disrupted. Updates, rollbacks and evictions share one
  * budget. It is derived from the state: a slot is unavailable, for whatever reason, while none of its tasks is both
- * observed running and meant to keep running. A node failure therefore slows down everything else that would stop
+ * {@linkplain TaskStates#isAvailable available} and meant to keep running. A node failure therefore slows down everything else that would stop
  * tasks.
  *
  * <p>If the service sets no limit of its own, the parallelism is the limit, and slots that waiting would not bring back
  * are not counted: slots that the rollout has marked as failed, slots in a crash loop, slots that have not started
- * running within the start deadline, and slots that are unschedulable although they were not disrupted.
+ * running within the start deadline, and slots that are unschedulable although they were not disrupted. A kept
+ * task is expected to recover, however long that takes.
  */
 public final class DisruptionBudget {
 
@@ -77,7 +78,7 @@ public final class DisruptionBudget {
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
-                : slots.stream().filter(this::countsAsUnavailable).mapToLong(this::recoveryDeadlineMillis).min();
+                : slots.stream().filter(slot -> countsAsUnavailable(slot) && !isKeptUnhealthy(slot)).mapToLong(this::recoveryDeadlineMillis).min();
     }
 
     /** Returns how many slots a policy lets be updated concurrently: 1 if unset, and all for a count of 0. */
@@ -97,16 +98,31 @@ public final class DisruptionBudget {
 
     private boolean countsAsUnavailable(Slot slot) {
         boolean running = slot.tasks().stream()
-                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task));
-        return !running && !slot.desiredTasks().isEmpty() && (service.hasMaxUnavailable() || mayRecover(slot));
+                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isAvailable(task));
+        return !running && !slot.desiredTasks().isEmpty()
+                && (service.hasMaxUnavailable() || (isKeptUnhealthy(slot) ? !isTolerated(slot) : mayRecover(slot)));
+    }
+
+    private boolean isKeptUnhealthy(Slot slot) {
+        return slot.tasks().stream()
+                .anyMatch(task -> TaskStates.isKeptUnhealthy(task) && EffectiveTaskState.fillsSlot(state, task));
+    }
+
+    /** True if a rollout continues although the slot has failed. */
+    private boolean isTolerated(Slot slot) {
+        return rollout.filter(RolloutStates::isInProgress)
+                .flatMap(update -> RolloutStates.progressOf(update, slot.number()))
+                .filter(DisruptionBudget::hasFailed).isPresent();
+    }
+
+    private static boolean hasFailed(SlotProgress progress) {
+        return !progress.getFailedTaskId().isEmpty() && progress.getSettledClockMillis() > 0;
     }
 
     private boolean mayRecover(Slot slot) {
         List<Task> desiredTasks = slot.desiredTasks();
         Optional<SlotProgress> progress = rollout.flatMap(update -> RolloutStates.progressOf(update, slot.number()));
-        boolean failed = progress
-                .filter(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0)
-                .isPresent();
+        boolean failed = progress.filter(DisruptionBudget::hasFailed).isPresent();
         boolean crashLooping =
                 desiredTasks.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS);
         boolean stepStarted = progress.filter(entry -> entry.getStartedClockMillis() > 0).isPresent();

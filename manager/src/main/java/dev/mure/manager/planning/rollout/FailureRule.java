@@ -4,7 +4,9 @@ import dev.mure.manager.planning.judging.Dependencies;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ExponentialBackoff;
+import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutFailure;
@@ -114,6 +116,9 @@ public final class FailureRule {
                 .addAllLastOutput(failed.getStatus().getLastOutputList());
         if (failed.getStatus().hasErrorReason()) {
             report.setErrorReason(failed.getStatus().getErrorReason());
+        } else if (TaskStates.isKeptUnhealthy(failed)) {
+            report.setKind(FailureKind.FAILURE_KIND_APPLICATION)
+                    .setErrorReason(ErrorReason.newBuilder().setCode(ErrorReason.Code.UNHEALTHY));
         }
         return report.build();
     }

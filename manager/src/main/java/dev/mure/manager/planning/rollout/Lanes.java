@@ -3,6 +3,7 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /**
@@ -25,9 +26,11 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
         }
         long free = Math.min(round.policy().lanes() - occupied, slotsUntilNextStage());
         List<SlotTransition> due = dueSlots();
+        due.removeIf(new PrimaryOrder(round)::holds);
         if (probation.closesLanes()) {
-            due.removeIf(slot -> round.progress().find(slot.number()).filter(SlotProgress.Builder::getOnProbation)
-                    .isEmpty());
+            // A kept task may use up the budget that the slots on probation need.
+            due.removeIf(slot -> !slot.isKeptUnhealthy()
+                    && round.progress().find(slot.number()).filter(SlotProgress.Builder::getOnProbation).isEmpty());
         }
         if (round.timing().isFrozen()) {
             due.removeIf(SlotTransition::isRunning);
@@ -46,6 +49,31 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
             wakeAt.accept(nextFreeAt);
         }
         return chosen;
+    }
+
+    /**
+     * Returns the slots that must give their lanes back, because they could otherwise wait forever for a slot that
+     * needs one: the old task has become a primary, or a kept task elsewhere takes from the disruption budget.
+     */
+    List<SlotTransition> slotsToRequeue() {
+        if (round.transitions().stream().noneMatch(slot -> slot.hasOldPrimary() || slot.isKeptUnhealthy())) {
+            return List.of();
+        }
+        List<SlotTransition> due = dueSlots();
+        boolean keptIsDue = due.stream().anyMatch(SlotTransition::isKeptUnhealthy);
+        Optional<SlotTransition> first = due.stream().min(SlotPriority.PRIMARIES_LAST);
+        List<SlotTransition> requeued = new ArrayList<>();
+        for (SlotTransition slot : round.transitions()) {
+            boolean isBehind = first.filter(other -> PrimaryOrder.isBehind(slot, other)).isPresent();
+            boolean startFirst = round.progress().find(slot.number()).filter(slot::isStartFirst).isPresent();
+            boolean awaitsSwap = round.progress().isInProgress(slot.number()) && slot.isRunning()
+                    && !slot.serving().isEmpty() && !slot.runsAlongside();
+            boolean hasSurged = startFirst && slot.runsAlongside();
+            if ((isBehind && (awaitsSwap || hasSurged)) || (keptIsDue && awaitsSwap && !startFirst)) {
+                requeued.add(slot);
+            }
+        }
+        return requeued;
     }
 
     /** Returns the slots whose tasks are prepared before they get a lane, so that they can begin with the swap. */

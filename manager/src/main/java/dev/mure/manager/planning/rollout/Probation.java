@@ -22,7 +22,7 @@ final class Probation {
 
     private final ClusterState state;
     private final long monitorMillis;
-    /** The slots on probation, without those that wait for their node and so never block a rollout. */
+    /** The slots on probation, without primaries and those that wait for their node, which never block a rollout. */
     private final List<SlotTransition> slots;
     private final boolean ratioExceeded;
 
@@ -39,7 +39,8 @@ final class Probation {
         UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), rollout.getSlotsTotal());
         this.state = state;
         this.monitorMillis = policy.monitorMillis();
-        this.slots = SlotTransition.allOf(state, service, marked.stream().filter(Slot::exists).toList());
+        this.slots = SlotTransition.allOf(state, service, marked.stream().filter(Slot::exists).toList()).stream()
+                .filter(slot -> !slot.hasOldPrimary()).toList();
         this.ratioExceeded =
                 appliesTo(rollout) && policy.exceedsFailureRatio(failed + slots.size(), rollout.getSlotsTotal());
     }

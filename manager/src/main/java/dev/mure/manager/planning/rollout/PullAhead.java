@@ -110,7 +110,9 @@ public final class PullAhead {
             }
         });
         return Stream.concat(firstOldTasks(index.unsteady().stream()), firstOldTasks(steady.stream().boxed()))
-                .sorted(Comparator.comparing((Task task) -> TaskStates.isRunning(task)).thenComparingInt(Task::getSlot))
+                .sorted(Comparator.comparing(TaskStates::isAvailable)
+                        .thenComparing(task -> TaskStates.isAvailable(task) && TaskStates.isPrimary(task))
+                        .thenComparingInt(Task::getSlot))
                 .limit(slotsAhead(index.steadyCount() + index.unsteady().size()))
                 .toList();
     }

@@ -141,7 +141,7 @@ public final class RevisionPlanner implements Planner {
             Optional<Task> currentTask = slot.tasks()
                     .stream()
                     .filter(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task))
-                    .filter(task -> current.isUpToDate(task) && !TaskStates.failsAfterEarlyPass(task))
+                    .filter(task -> current.isUpToDate(task) && !TaskStates.failsCheck(task))
                     .findFirst()
                     .or(() -> completedTask(state, current, slot));
             if (currentTask.isEmpty()) {

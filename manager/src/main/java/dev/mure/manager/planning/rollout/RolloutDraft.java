@@ -143,7 +143,7 @@ final class RolloutDraft {
                                 .clearOrderReason());
     }
 
-    /** Makes a settled slot wait for a lane again. Its failures stay recorded. */
+    /** Makes a slot wait for a lane again. Its failures stay recorded. */
     void requeue(int slot) {
         getOrCreate(slot).clearStartedClockMillis().clearSettledClockMillis().clearGood().clearDeadlineClockMillis()
                 .clearOrder().clearOrderReason();

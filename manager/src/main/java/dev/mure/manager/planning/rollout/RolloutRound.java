@@ -57,6 +57,7 @@ final class RolloutRound {
         if (rollback.isPresent()) {
             return rollback.get();
         }
+        new Lanes(round, this::wakeAt).slotsToRequeue().forEach(swaps::requeue);
         ShareStages shares = new ShareStages(round);
         advanceStartedSlots(shares);
         if (round.progress().isAdvancing()) {
@@ -68,6 +69,7 @@ final class RolloutRound {
         } else {
             swaps.cancelPreparedTasks();
         }
+        wakeAt(new PrimaryOrder(round).nextChangeAt());
         return round.progress().build();
     }
 

@@ -49,7 +49,7 @@ final class ShareStages implements Stages {
     /** Prefers a slot that needs no extra task for this, and otherwise the slot that would be updated last. */
     private Optional<Integer> chooseRetainingSlot() {
         return round.transitions().stream()
-                .filter(transition -> transition.serving().stream().anyMatch(TaskStates::isRunning))
+                .filter(transition -> transition.serving().stream().anyMatch(TaskStates::isAvailable))
                 .max(Comparator.comparing((SlotTransition transition) -> !round.progress().started(transition.number()))
                         .thenComparing(transition -> round.progress().find(transition.number())
                                 .filter(slot -> slot.getOrder() == Order.START_FIRST)

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ErrorMarkers;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -61,6 +62,8 @@ final class SlotOutcomes {
                         tolerated ? FailureRule.retryElsewhereAt(terminated, slot) : failureRule.retryAt(terminated));
             }
         }
+        Optional<Task> unhealthy = failIfKeptUnhealthy(transition);
+        firstFailed = firstFailed.or(() -> unhealthy);
         Optional<SlotProgress.Builder> slot = round.progress().find(transition.number());
         round.timelineOf(transition).awaitedStop()
                 .ifPresent(stop -> extendDeadlines(stop, transition.number()));
@@ -100,6 +103,13 @@ final class SlotOutcomes {
         round.progress().extendDeadline(number, round.policy().startDeadline(until));
     }
 
+    /** A new task that is kept fails its slot just as if it had been stopped for its health check. */
+    private Optional<Task> failIfKeptUnhealthy(SlotTransition transition) {
+        return transition.successor().filter(task -> TaskStates.isKeptUnhealthy(task) && isRelevant(transition, task))
+                .flatMap(task -> giveUp(transition, task, "task: " + ErrorMarkers.UNHEALTHY + ", and is kept",
+                        round.progress().getOrCreate(transition.number())));
+    }
+
     /** Applies the start deadline to a slot that is not in progress, and whose task's early pass has not lasted. */
     private Optional<Task> failIfCheckKeepsFailing(SlotTransition transition) {
         SlotTimeline timeline = round.timelineOf(transition);
@@ -136,12 +146,12 @@ final class SlotOutcomes {
     }
 
     /**
-     * True if the terminated task is relevant to the rollout. That covers every slot being updated, and every task of
+     * True if the failed task is relevant to the rollout. That covers every slot being updated, and every task of
      * the target revision that was due to start since the rollout began, for example in a slot added meanwhile. Tasks
      * that ran earlier and were never touched are ignored.
      */
-    private boolean isRelevant(SlotTransition transition, Task terminated) {
-        long runningSince = terminated.getStatus().getRunningClockMillis();
+    private boolean isRelevant(SlotTransition transition, Task failed) {
+        long runningSince = failed.getStatus().getRunningClockMillis();
         return transition.isDirty() || round.progress().find(transition.number()).isPresent() || runningSince == 0
                 || runningSince >= round.progress().rollout().getStartedClockMillis();
     }
@@ -218,12 +228,19 @@ final class SlotOutcomes {
         return slot.getSettledClockMillis() == 0 && slot.getDeadlineClockMillis() != 0 && !onlyWaits;
     }
 
-    /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
     private Optional<Task> failOverdue(SlotTransition transition, SlotProgress.Builder slot) {
         Task overdue = transition.successor().orElseGet(() -> transition.slot().tasks().getLast());
-        Optional<Task> counted = countFailure(overdue, describeOverdue(overdue), slot);
+        return giveUp(transition, overdue, describeOverdue(overdue), slot);
+    }
+
+    /**
+     * Counts a slot as failed although its new task has not terminated. If the old task still serves, the slot is
+     * retried later with a new task.
+     */
+    private Optional<Task> giveUp(SlotTransition transition, Task failed, String error, SlotProgress.Builder slot) {
+        Optional<Task> counted = countFailure(failed, error, slot);
         if (!transition.serving().isEmpty()) {
-            slot.setRetryClockMillis(Math.max(round.nowMillis() + 1, failureRule.retryAt(overdue)));
+            slot.setRetryClockMillis(Math.max(round.nowMillis() + 1, failureRule.retryAt(failed)));
         }
         if (round.progress().isInProgress(transition.number())) {
             round.progress().settle(slot, round.nowMillis(), round.policy());

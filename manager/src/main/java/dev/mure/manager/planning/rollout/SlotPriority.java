@@ -8,10 +8,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Defines the order in which slots get lanes: slots that are not running first, then slots that must leave their node
- * anyway, then by number. Retries come last.
+ * Defines the order in which slots get lanes: slots with a kept unhealthy task first, then slots that are not running,
+ * then slots that must leave their node anyway, then by number. Retries follow, and primaries come last.
  */
 public final class SlotPriority {
+
+    /** Orders primaries by the time since which they lead. All other slots are equal, and precede them. */
+    static final Comparator<SlotTransition> PRIMARIES_LAST = Comparator.comparing(SlotTransition::hasOldPrimary)
+            .thenComparingLong(SlotTransition::primarySinceMillis)
+            .thenComparingInt(transition -> transition.hasOldPrimary() ? transition.number() : 0);
 
     private SlotPriority() {}
 
@@ -27,8 +32,9 @@ public final class SlotPriority {
     }
 
     static Comparator<SlotTransition> comparator(ClusterState state, RolloutDraft progress) {
-        return Comparator
-                .comparing((SlotTransition transition) -> progress.find(transition.number())
+        return PRIMARIES_LAST
+                .thenComparing(transition -> !transition.isKeptUnhealthy())
+                .thenComparing(transition -> progress.find(transition.number())
                         .filter(slot -> !slot.getFailedTaskId().isEmpty())
                         .isPresent())
                 .thenComparing(SlotTransition::isRunning)

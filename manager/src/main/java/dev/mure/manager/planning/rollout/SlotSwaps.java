@@ -60,6 +60,12 @@ final class SlotSwaps {
         }
     }
 
+    /** Takes back the lane of a slot whose old task still serves. A new task stays only if it has not been started. */
+    void requeue(SlotTransition transition) {
+        round.progress().requeue(transition.number());
+        transition.successor().filter(_ -> transition.runsAlongside()).ifPresent(plan::cancel);
+    }
+
     void createTask(SlotTransition transition) {
         Slot slot = transition.slot();
         Task predecessor = transition.serving().stream().findFirst().orElseGet(() -> slot.tasks().getLast());
@@ -146,7 +152,7 @@ final class SlotSwaps {
         for (Task old : transition.oldTasks()) {
             if (!TaskStates.isTerminal(old) && (shouldSwap || !transition.serving().contains(old))) {
                 plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-                stopsRunningTask |= TaskStates.isRunning(old);
+                stopsRunningTask |= TaskStates.isAvailable(old);
             }
         }
         if (stopsRunningTask) {

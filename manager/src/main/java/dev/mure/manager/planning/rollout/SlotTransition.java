@@ -4,6 +4,7 @@ import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
@@ -38,6 +39,7 @@ final class SlotTransition {
     private final List<Task> serving;
     private final boolean dirty;
     private final boolean running;
+    private final Optional<Task> oldPrimary;
 
     private SlotTransition(ClusterState state, CurrentSpec target, Slot slot, boolean rolloutInProgress) {
         this.state = state;
@@ -60,7 +62,17 @@ final class SlotTransition {
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : !oldTasks.isEmpty();
         running = desired.stream()
-                .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.fillsSlot(state, task));
+                .anyMatch(task -> TaskStates.isAvailable(task) && EffectiveTaskState.fillsSlot(state, task));
+        oldPrimary = serving.stream().filter(this::leads).findFirst();
+    }
+
+    /** A slot that rolls back to a task that still runs is in the middle of its swap, and finishes it. */
+    private boolean leads(Task old) {
+        return TaskStates.isPrimary(old) && TaskStates.isAvailable(old)
+                && state.service(old.getServiceId())
+                        .filter(service -> TaskPolicies.hasPrimaryCommand(state, service)).isPresent()
+                && successor.filter(task -> TaskStates.isPrimary(task)
+                        || task.getMeta().getCreatedVersion() < old.getMeta().getCreatedVersion()).isEmpty();
     }
 
     /** Returns the service's slots that can be updated, sorted by number. */
@@ -122,39 +134,39 @@ final class SlotTransition {
 
     private static List<Task> superfluous(ClusterState state, CurrentSpec target, List<Task> desired,
             boolean rolloutInProgress) {
-        Optional<Task> primary = desired.stream()
+        Optional<Task> main = desired.stream()
                 .filter(task -> EffectiveTaskState.fillsSlot(state, task))
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task)));
-        return primary.isEmpty()
+        return main.isEmpty()
                 ? List.of()
-                : desired.stream().filter(task -> superfluous(state, target, primary.get(), task, rolloutInProgress))
+                : desired.stream().filter(task -> superfluous(state, target, main.get(), task, rolloutInProgress))
                         .toList();
     }
 
     /**
-     * True if the other task is not needed next to the primary task, which is the one with desired state RUNNING (of
-     * two, the one observed running). Only a new task that will replace the primary is needed, so tasks of an outdated
-     * revision are superfluous, and so is every other task if the primary is clean. The exception is a successor with
+     * True if the other task is not needed next to the main task, which is the one with desired state RUNNING (of
+     * two, the one observed running). Only a new task that will replace the main task is needed, so tasks of an outdated
+     * revision are superfluous, and so is every other task if the main task is clean. The exception is a successor with
      * the same spec for an eviction; if a rollout replaces the slot anyway, that successor is kept only if it is
      * already running.
      */
-    private static boolean superfluous(ClusterState state, CurrentSpec target, Task primary, Task other,
+    private static boolean superfluous(ClusterState state, CurrentSpec target, Task main, Task other,
             boolean rolloutInProgress) {
-        if (other.getId().equals(primary.getId())) {
+        if (other.getId().equals(main.getId())) {
             return false;
         }
         boolean gated = other.getDesired().getState() == TaskState.TASK_STATE_READY;
-        boolean isNewer = other.getMeta().getCreatedVersion() > primary.getMeta().getCreatedVersion()
-                || (TaskStates.isRunning(primary) && !TaskStates.isRunning(other) && !target.isUpToDate(primary));
-        boolean sameSpec = other.getRevision() == primary.getRevision()
-                || (target.isUpToDate(primary) && target.isUpToDate(other));
-        boolean forEviction = sameSpec && mustLeave(state, primary)
-                && (!rolloutInProgress || target.isUpToDate(primary) || TaskStates.isRunning(other));
+        boolean isNewer = other.getMeta().getCreatedVersion() > main.getMeta().getCreatedVersion()
+                || (TaskStates.isRunning(main) && !TaskStates.isRunning(other) && !target.isUpToDate(main));
+        boolean sameSpec = other.getRevision() == main.getRevision()
+                || (target.isUpToDate(main) && target.isUpToDate(other));
+        boolean forEviction = sameSpec && mustLeave(state, main)
+                && (!rolloutInProgress || target.isUpToDate(main) || TaskStates.isRunning(other));
         if (!(gated || isNewer) || forEviction) {
             return false;
         }
-        return target.isUpToDate(primary) || !target.isUpToDate(other);
+        return target.isUpToDate(main) || !target.isUpToDate(other);
     }
 
     int number() {
@@ -228,9 +240,24 @@ final class SlotTransition {
         return oldTasks.stream().allMatch(task -> EffectiveTaskState.isLost(state, task));
     }
 
-    /** True if a task of the slot is observed running. */
+    /** True if a task of the slot is observed running. One that is kept although it is unhealthy does not count. */
     boolean isRunning() {
         return running;
+    }
+
+    /** True if the slot is out of service, and stays so until its old task recovers or is replaced. */
+    boolean isKeptUnhealthy() {
+        return !running && serving.stream().anyMatch(TaskStates::isKeptUnhealthy);
+    }
+
+    /** True if replacing the old task would take a healthy primary away. */
+    boolean hasOldPrimary() {
+        return oldPrimary.isPresent();
+    }
+
+    /** Returns the state time since which the old task is such a primary; 0 if it is none. */
+    long primarySinceMillis() {
+        return oldPrimary.map(task -> task.getStatus().getPrimaryClockMillis()).orElse(0L);
     }
 
     /** Returns the new task if it is only prepared while an old task serves. */

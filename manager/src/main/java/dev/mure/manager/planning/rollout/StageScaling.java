@@ -54,7 +54,7 @@ public final class StageScaling {
         Set<Integer> kept = new HashSet<>();
         for (Slot slot : slots) {
             List<Task> running = slot.tasks().stream()
-                    .filter(task -> TaskStates.isRunning(task) && EffectiveTaskState.fillsSlot(state, task))
+                    .filter(task -> TaskStates.isAvailable(task) && EffectiveTaskState.fillsSlot(state, task))
                     .toList();
             boolean runsOld = !running.stream().allMatch(current::isUpToDate);
             if (runsOld && oldLeft > 0) {

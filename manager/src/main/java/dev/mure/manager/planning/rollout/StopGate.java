@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Rollout;
@@ -26,16 +27,21 @@ public final class StopGate {
         PROBATION,
         /** The new task could not start, because its data is in use or being moved. */
         DATA,
+        /** The old task is a primary, and other slots are unfinished. */
+        PRIMARY,
         /** The first batch is full, and has yet to prove itself. */
         FIRST_BATCH,
         /** Too many slots are out of service. */
-        BUDGET
+        BUDGET,
+        /** The old task's agent has yet to tell whether it is a primary now. */
+        ROLE_QUERY
     }
 
     private final RoundContext round;
     private final ShareStages shares;
     private final Probation probation;
     private final StartGate startGate;
+    private final PrimaryOrder primaries;
     private final DisruptionBudget budget;
     private final int budgetLeft;
     private final FirstBatch.Places firstBatch;
@@ -46,6 +52,7 @@ public final class StopGate {
         this.shares = shares;
         this.probation = probation;
         this.startGate = startGate;
+        this.primaries = new PrimaryOrder(round);
         this.budget = new DisruptionBudget(round.state(), round.service(),
                 round.transitions().stream().map(SlotTransition::slot).toList(), round.active().omitted(),
                 round.nowMillis());
@@ -84,9 +91,16 @@ public final class StopGate {
             case SHARE_STAGE -> startFirst && shares.retainsOldTask(transition.number());
             case PROBATION -> disrupts && probation.forbidsSwaps();
             case DATA -> disrupts && transition.successor().flatMap(startGate::waitReason).isPresent();
+            case PRIMARY -> (disrupts || startFirst) && primaries.holds(transition);
             case FIRST_BATCH -> disrupts && transition.isRunning() && stops >= firstBatch.free();
             case BUDGET -> disrupts && transition.isRunning() && stops >= budgetLeft;
+            case ROLE_QUERY -> (disrupts || startFirst) && awaitsRole(transition, slot);
         };
+    }
+
+    private boolean awaitsRole(SlotTransition transition, SlotProgress.Builder slot) {
+        return TaskPolicies.hasPrimaryCommand(round.state(), round.service())
+                && transition.serving().stream().anyMatch(old -> RoleQueries.isUnanswered(round.state(), old, slot));
     }
 
     /** Counts a stop that takes a slot out of service. */

@@ -42,6 +42,12 @@ public final class TaskPolicies {
                 .toList();
     }
 
+    /** True if the service has a command that finds its primaries. */
+    public static boolean hasPrimaryCommand(ClusterState state, Service service) {
+        return state.currentRevision(service).filter(current -> current.getTask().getPrimaryCommandCount() > 0)
+                .isPresent();
+    }
+
     /** True if a task spec has the same policies as another. */
     public static boolean hasPolicies(TaskSpec task, TaskSpec policies) {
         return task.getRestart().equals(policies.getRestart())

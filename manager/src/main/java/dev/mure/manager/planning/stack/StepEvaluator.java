@@ -213,7 +213,7 @@ public final class StepEvaluator {
         // A task that fails its check keeps its revision from becoming stable, which a rollback does not wait for.
         boolean monitoring =
                 !service.hasJob() && !slots.isEmpty() && isUnproven(service) && !(rollback && slots.stream()
-                        .flatMap(slot -> slot.desiredTasks().stream()).anyMatch(TaskStates::failsAfterEarlyPass));
+                        .flatMap(slot -> slot.desiredTasks().stream()).anyMatch(TaskStates::failsCheck));
         return allSlotsCreated && !monitoring
                 ? StepStatus.HEALTHY
                 : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being monitored" : "");
@@ -234,7 +234,7 @@ public final class StepEvaluator {
         return service.hasJob()
                 ? JobRuns.isFinished(state, service, slot)
                 : slot.tasks().stream().filter(current::isUpToDate)
-                        .filter(task -> rollback || !TaskStates.failsAfterEarlyPass(task))
+                        .filter(task -> rollback || !TaskStates.failsCheck(task))
                         .anyMatch(task -> EffectiveTaskState.hasSucceeded(state, task) || isActive(task));
     }
 

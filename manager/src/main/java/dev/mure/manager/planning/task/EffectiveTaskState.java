@@ -44,6 +44,11 @@ public final class EffectiveTaskState {
         return TaskStates.isRunning(task) && !isLost(state, task);
     }
 
+    /** True if the task is {@linkplain TaskStates#isAvailable available} on a node that is not down. */
+    public static boolean isAvailable(ClusterState state, Task task) {
+        return TaskStates.isAvailable(task) && !isLost(state, task);
+    }
+
     /** True if the task is desired and is not terminated, lost or on a leaving node. */
     public static boolean fillsSlot(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task)

@@ -45,7 +45,7 @@ public final class BlockingStops {
             return true; // Spares each stop of a large service the visit to all its tasks.
         }
         return state.tasksOfService(service.getId()).stream()
-                .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.mayBeRunning(state, task));
+                .anyMatch(task -> TaskStates.isAvailable(task) && EffectiveTaskState.mayBeRunning(state, task));
     }
 
     private static boolean holdsUpSuccessor(ClusterState state, Task task) {

@@ -45,7 +45,7 @@ public final class DelayedStops {
     private long delayMillis(Service service) {
         long delay = service.getRemoved() ? 0 : ShutdownDelay.millis(service);
         return delay > 0 && state.tasksOfService(service.getId()).stream()
-                .anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task))
+                .anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isAvailable(task))
                         ? delay
                         : 0;
     }

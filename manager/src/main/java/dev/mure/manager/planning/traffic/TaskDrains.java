@@ -43,7 +43,7 @@ public final class TaskDrains {
             return false;
         }
         for (Task successor : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
-            if (TaskStates.isDesired(successor) && TaskStates.isRunning(successor)) {
+            if (TaskStates.isDesired(successor) && TaskStates.isAvailable(successor)) {
                 // Two writers should overlap no longer than necessary.
                 return !PersistentData.isUsedBy(state, task) || !PersistentData.isUsedBy(state, successor);
             }

@@ -419,8 +419,8 @@ final class Mutations {
     }
 
     /**
-     * Merges a reported status into the current one, preserving the container details and the time at which the task
-     * started running.
+     * Merges a reported status into the current one, preserving the container details and the times at which the task
+     * started running and became a primary.
      */
     private TaskStatus mergeStatus(TaskStatus current, TaskStatus reported) {
         TaskStatus.Builder next = reported.toBuilder().setRunningClockMillis(current.getRunningClockMillis());
@@ -430,6 +430,9 @@ final class Mutations {
         if (reported.getState() == TaskState.TASK_STATE_RUNNING && current.getState() != TaskState.TASK_STATE_RUNNING) {
             next.setRunningClockMillis(draft.clockMillis());
         }
+        long primarySince =
+                current.getContainer().getPrimary() ? current.getPrimaryClockMillis() : draft.clockMillis();
+        next.setPrimaryClockMillis(next.getContainer().getPrimary() ? primarySince : 0);
         boolean sameState = current.getState() == reported.getState();
         TaskStatus stamped = stamp(next);
         return sameState

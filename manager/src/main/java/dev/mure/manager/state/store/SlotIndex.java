@@ -165,7 +165,7 @@ public final class SlotIndex {
 
     private static boolean runsAsDesired(Task task) {
         return TaskStates.isRunning(task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && !TaskStates.failsAfterEarlyPass(task);
+                && !TaskStates.failsCheck(task);
     }
 
     private static boolean isInTransition(Task task) {

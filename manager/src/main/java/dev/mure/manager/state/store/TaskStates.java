@@ -48,14 +48,24 @@ public final class TaskStates {
         return isRunning(task) && task.getStatus().getContainer().getProvisionalHealth() == ProvisionalHealth.FAILING;
     }
 
-    /** True if the task runs, and its service's primary command succeeds in it. */
+    /** True if the task runs, is not asked to stop, and its service's primary command succeeds in it. */
     public static boolean isPrimary(Task task) {
-        return isRunning(task) && task.getStatus().getContainer().getPrimary();
+        return isRunning(task) && isDesired(task) && task.getStatus().getContainer().getPrimary();
     }
 
     /** True if the task is unhealthy, and keeps running because its service says so. */
     public static boolean isKeptUnhealthy(Task task) {
         return isRunning(task) && task.getStatus().getContainer().getUnhealthy();
+    }
+
+    /** True if the task is RUNNING, and is not kept although it is unhealthy. */
+    public static boolean isAvailable(Task task) {
+        return isRunning(task) && !isKeptUnhealthy(task);
+    }
+
+    /** True if the task is RUNNING although it fails its health check, after an early pass or because it is kept. */
+    public static boolean failsCheck(Task task) {
+        return failsAfterEarlyPass(task) || isKeptUnhealthy(task);
     }
 
     /** True if the task's program may have written. Older agents indicate that only by an exit code. */
@@ -118,6 +128,7 @@ public final class TaskStates {
     public static boolean isRoutable(TaskOrBuilder task, Node node) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && !task.getStatus().getContainer().getUnhealthy()
                 && !node.getDescription().getTrafficAddress().isEmpty();
     }
 

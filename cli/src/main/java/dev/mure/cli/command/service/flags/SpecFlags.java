@@ -13,6 +13,7 @@ import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.features.ProtoTime;
 import dev.mure.spec.SharedMemory;
+import dev.mure.spec.ShellCommand;
 import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.domain.DomainText;
@@ -41,7 +42,7 @@ public final class SpecFlags {
     /** The schema's upper bound. */
     public static final int MAX_REPLICAS = 100_000;
 
-    private static final String UPDATES_GROUP = "Updates";
+    static final String UPDATES_GROUP = "Updates";
     public static final String MODES = "replicated, global, replicated-job or global-job";
 
     private SpecFlags() {}
@@ -106,6 +107,7 @@ public final class SpecFlags {
     /** Returns the inverses of the parsers that produce a whole message, for the flags that Compose has no key for. */
     public static Map<String, Function<Object, String>> formatters() {
         return Map.of("--domain", domain -> DomainText.format((Domain) domain),
+                "--primary-cmd", words -> ShellCommand.format(((List<?>) words).stream().map(String::valueOf).toList()),
                 "--health-http", probe -> HealthFlags.formatHttp((HealthProbe) probe),
                 "--health-tcp", probe -> HealthFlags.formatTcp((HealthProbe) probe));
     }

@@ -7,6 +7,7 @@ import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.docker.text.ShellWords;
+import dev.mure.spec.ShellCommand;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.v1.LifecycleHook;
 import java.util.ArrayList;
@@ -57,6 +58,14 @@ public final class SpecTable {
                     "task.container.stop_signal"),
             FieldFlag.of("--stop-grace-period", "DURATION", "Time between the stop signal and SIGKILL. Default 10s.",
                     "task.container.stop_grace_period"),
+            new FieldFlag("", "--primary-cmd", "COMMAND",
+                    "Shell command that succeeds in a task that leads, such as a database's primary. Updates replace"
+                            + " that task last. Empty: none (default).",
+                    "task.primary_command", SpecTable::parseShellCommand),
+            FieldFlag.of("--unhealthy-action", "ACTION",
+                    "What happens to an unhealthy task: replace (default), or keep it running without traffic until"
+                            + " its check passes.",
+                    "task.unhealthy_action"),
             FieldFlag.of("--drain-period", "DURATION",
                     "Maximum time to drain a task's open connections before its stop signal. Default 30s with a"
                             + " domain, else 5s with start-first, else 0s.",
@@ -203,6 +212,10 @@ public final class SpecTable {
             return "Ports and networks";
         } else if (path.startsWith("task.restart.")) {
             return "Restarts";
+        } else if (path.equals("task.primary_command")) {
+            return SpecFlags.UPDATES_GROUP;
+        } else if (path.equals("task.unhealthy_action")) {
+            return "Health";
         }
         return path.endsWith(".mounts") || path.endsWith(".secrets") || path.endsWith(".configs")
                 ? "Files"
@@ -216,6 +229,10 @@ public final class SpecTable {
     private static Object parseHook(Flags flags, String name, FieldDescriptor field) {
         List<String> command = Flags.parse(name, String.valueOf(flags.value(name)), ShellWords::split);
         return command.isEmpty() ? List.of() : List.of(LifecycleHook.newBuilder().addAllCommand(command).build());
+    }
+
+    private static Object parseShellCommand(Flags flags, String name, FieldDescriptor field) {
+        return ShellCommand.of(String.valueOf(flags.value(name)));
     }
 
     private static Object parseGpus(Flags flags, String name, FieldDescriptor field) {

@@ -120,7 +120,7 @@ public final class ServiceSummaries {
             for (Task task : slot.tasks()) {
                 boolean isRunning = EffectiveTaskState.isRunning(state, task);
                 boolean representative = task.getId().equals(representativeId);
-                runningTasks += isRunning ? 1 : 0;
+                runningTasks += EffectiveTaskState.isAvailable(state, task) ? 1 : 0;
                 if (isRunning || representative) {
                     Cell cell = cells.ofRepresentative(task);
                     onNode.accept(task.getNodeId(), cell);

@@ -155,7 +155,8 @@ final class UpdatePlans {
                     .setSlot(move.slot())
                     .setFromNodeName(nodeName(state, move.fromNodeId()))
                     .setToNodeName(nodeName(state, move.toNodeId()))
-                    .setOrder(move.order()));
+                    .setOrder(move.order())
+                    .setPrimary(move.primary()));
         }
         if (!wave.shares().isEmpty()) {
             planned.setPause(wave.shares().stream().map(percent -> percent + " %")

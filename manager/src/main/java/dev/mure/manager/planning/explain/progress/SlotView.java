@@ -61,7 +61,7 @@ record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotP
 
     private boolean isHealthy(Task task) {
         boolean recordedHealthy = progress.filter(SlotView::hasStarted).map(SlotProgress::getGood).orElse(true);
-        return TaskStates.isRunning(task) && !timeline.failsCheck()
+        return TaskStates.isAvailable(task) && !timeline.failsCheck()
                 && (recordedHealthy || timeline.healthyAt() <= nowMillis);
     }
 

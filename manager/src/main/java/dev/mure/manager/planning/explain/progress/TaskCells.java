@@ -62,7 +62,7 @@ public final class TaskCells {
             return Cell.CELL_LOST;
         }
         if (TaskStates.isRunning(task)) {
-            return ofRunning(task);
+            return TaskStates.isKeptUnhealthy(task) ? Cell.CELL_FAILED : ofRunning(task);
         }
         if (TaskStates.isTerminal(task)) {
             return EffectiveTaskState.hasSucceeded(state, task)

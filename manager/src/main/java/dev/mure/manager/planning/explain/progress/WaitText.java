@@ -188,6 +188,8 @@ final class WaitText {
             case SHARE_STAGE -> "for its share of the requests";
             case PROBATION -> "while " + PROBATION;
             case DATA -> "until its data is free";
+            case PRIMARY -> "until the other slots are done, because it is the primary";
+            case ROLE_QUERY -> "until its primary-cmd has run once more";
             case FIRST_BATCH -> "while " + FIRST_BATCH;
             case BUDGET -> "while too many slots are out of service";
         };

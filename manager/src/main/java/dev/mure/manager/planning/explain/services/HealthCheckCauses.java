@@ -28,6 +28,8 @@ public final class HealthCheckCauses {
 
     public static final String FAILS_CHECK = "fails its health check, which it passed at first";
 
+    static final String KEPT = "unhealthy: kept running without traffic until its health check passes";
+
     /** Matches the host of a URL, or of a client's {@code -h} or {@code --host}. */
     private static final Pattern CALLED_HOST = Pattern.compile("(?:://| -h ?| --host[= ])([\\w.-]+)");
 
@@ -56,6 +58,19 @@ public final class HealthCheckCauses {
                 "runs on " + Advice.nodeName(state, task) + ", but " + FAILS_CHECK,
                 () -> new Advice("read its log, and fix the cause or roll back", "mure service logs " + task.getId()))
                 .addDetails(() -> List.of("it keeps running until the check's start period and retries are used up")));
+    }
+
+    /** Reports an unhealthy task that its service keeps. */
+    static Optional<Cause> keptUnhealthy(ClusterState state, Task task) {
+        if (!TaskStates.isKeptUnhealthy(task)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Cause(ProblemKind.UNHEALTHY, Urgency.URGENCY_BROKEN,
+                "runs on " + Advice.nodeName(state, task) + ", but is " + KEPT,
+                () -> new Advice("read its log, and fix the cause or replace the task",
+                        "mure service logs " + task.getId()))
+                .addDetails(() -> List.of("updates and drains count it as out of service"))
+                .setLastOutput(task.getStatus().getContainer().getLastCheck().getOutput().lines().toList()));
     }
 
     /** Returns a warning in one line if the service's probe gets a redirect. */

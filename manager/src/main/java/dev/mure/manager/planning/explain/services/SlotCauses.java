@@ -96,9 +96,9 @@ public final class SlotCauses {
         Optional<Task> predecessor = failedPredecessor(state, task);
         if (TaskStates.isRunning(task)) {
             // A running task has found its paths.
-            return predecessor
+            return HealthCheckCauses.keptUnhealthy(state, task).or(() -> predecessor
                     .filter(failed -> mayBeCrashLooping(task, nowMillis) && BindCauses.missingSource(failed).isEmpty())
-                    .map(failed -> failures.restarted(failed, task))
+                    .map(failed -> failures.restarted(failed, task)))
                     .or(() -> RefusedDomains.of(state, task))
                     .or(() -> HealthCheckCauses.failsAfterEarlyPass(state, task));
         }
@@ -201,7 +201,7 @@ public final class SlotCauses {
 
     /** True if an old task still serves, so that nothing is broken while the slot's new task waits. */
     public static boolean isServing(ClusterState state, Slot slot) {
-        return slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+        return slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isAvailable(state, task));
     }
 
     /** True if every slot that is meant to run a task does. */

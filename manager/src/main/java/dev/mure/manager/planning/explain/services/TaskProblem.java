@@ -58,8 +58,8 @@ public final class TaskProblem {
 
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
     public String describe(Task task) {
-        if (TaskStates.failsAfterEarlyPass(task) && EffectiveTaskState.fillsSlot(state, task)) {
-            return HealthCheckCauses.FAILS_CHECK;
+        if (TaskStates.failsCheck(task) && EffectiveTaskState.fillsSlot(state, task)) {
+            return TaskStates.isKeptUnhealthy(task) ? HealthCheckCauses.KEPT : HealthCheckCauses.FAILS_CHECK;
         }
         if (TaskStates.isDesired(task)) {
             return EffectiveTaskState.isLost(state, task)

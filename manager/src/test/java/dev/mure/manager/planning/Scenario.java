@@ -421,6 +421,18 @@ public final class Scenario {
         return commit(nodes.observation(task, TaskState.TASK_STATE_SHUTDOWN, status -> status.setContainer(container)));
     }
 
+    /** Reports a change of the container of a task that stays in its state. */
+    public Scenario reportContainer(Task task, UnaryOperator<ContainerStatus.Builder> change) {
+        return commit(nodes.containerReport(state().task(task.getId()).orElseThrow(), change));
+    }
+
+    /** Changes settings that create no revision. */
+    public Scenario taskPolicies(UnaryOperator<TaskSpec.Builder> change) {
+        Revision.Builder current = state().currentRevision(service()).orElseThrow().toBuilder();
+        return commit(Mutation.newBuilder().setPutRevision(current.setTask(change.apply(current.getTask().toBuilder()))))
+                .leaderChange();
+    }
+
     public Scenario observe(Task task, TaskState observed) {
         return commit(nodes.observation(task, observed, status -> status));
     }

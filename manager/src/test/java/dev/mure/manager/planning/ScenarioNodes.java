@@ -1,11 +1,13 @@
 package dev.mure.manager.planning;
 
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.planning.rollout.RoleQueries;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Label;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
@@ -106,8 +108,17 @@ final class ScenarioNodes {
         for (Task task : leader.state().tasks()) {
             nextState(task).filter(observed -> isConnected(task))
                     .ifPresent(observed -> reports.add(observation(task, observed, status -> status)));
+            if (RoleQueries.isUnanswered(state, task) && isConnected(task)) {
+                reports.add(
+                        containerReport(task, container -> container.setAnsweredRoleQuery(RoleQueries.of(state, task))));
+            }
         }
         return reports;
+    }
+
+    Mutation.Builder containerReport(Task task, UnaryOperator<ContainerStatus.Builder> change) {
+        return observation(task, task.getStatus().getState(),
+                status -> status.setContainer(change.apply(task.getStatus().getContainer().toBuilder())));
     }
 
     /**

@@ -4,6 +4,7 @@ import static dev.mure.manager.simulator.SimulationKind.ARRIVALS;
 import static dev.mure.manager.simulator.SimulationKind.BINDS;
 import static dev.mure.manager.simulator.SimulationKind.HISTORIES;
 import static dev.mure.manager.simulator.SimulationKind.MOVES;
+import static dev.mure.manager.simulator.SimulationKind.PRIMARIES;
 import static dev.mure.manager.simulator.SimulationKind.PROVISIONAL;
 import static dev.mure.manager.simulator.SimulationKind.RESUMES;
 import static dev.mure.manager.simulator.SimulationKind.SKIPPED;
@@ -103,6 +104,9 @@ enum Invariant {
     FAILING_CHECK_HOLDS(PROVISIONAL),
 
     EXCLUSIVE_MOUNT(WRITERS),
+
+    PRIMARY_LAST(PRIMARIES),
+    KEPT_TASK_COUNTS(PRIMARIES),
 
     PLANNER_RECOVERS(SKIPPED);
 

@@ -275,11 +275,11 @@ final class Invariants {
             if (!evicted || replaced) {
                 rollouts.checkReplacement(before, after, service, task, served);
             }
-            if (!evicted && TaskStates.isRunning(task)) {
+            if (!evicted && ObservedTasks.isHealthy(task)) {
                 firstBatch.onReplaced(after, task, served);
             }
         }
-        if (TaskStates.isRunning(task) && !served) {
+        if (ObservedTasks.isHealthy(task) && !served) {
             budget.onSlotStopped(before, after, service, task.getSlot());
         }
     }

@@ -40,6 +40,11 @@ final class ObservedTasks {
         return TaskStates.isRunning(task) && !isLost(state, task);
     }
 
+    /** True if the task was last reported as running, and not as unhealthy. */
+    static boolean isHealthy(Task task) {
+        return TaskStates.isRunning(task) && !task.getStatus().getContainer().getUnhealthy();
+    }
+
     static boolean isServing(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && isRunning(state, task);
     }

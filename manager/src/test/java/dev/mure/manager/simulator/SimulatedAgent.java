@@ -2,11 +2,11 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.node.AgentCompatibility;
+import dev.mure.manager.planning.rollout.RoleQueries;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.DiscardUnknownTask;
@@ -161,6 +161,18 @@ final class SimulatedAgent {
     void reportHealth(SimulatedContainer container, ProvisionalHealth health) {
         simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + health);
         container.health = health;
+        scheduleReport();
+    }
+
+    void runPrimaryCommand(SimulatedContainer container) {
+        container.primary = container.leads;
+        scheduleReport();
+    }
+
+    /** Reports whether a task fails its check, in a service that keeps such tasks. */
+    void reportKept(SimulatedContainer container, boolean unhealthy) {
+        simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is unhealthy: " + unhealthy);
+        container.unhealthy = unhealthy;
         scheduleReport();
     }
 
@@ -332,9 +344,13 @@ final class SimulatedAgent {
             containers.put(task.getId(), container);
         }
         container.acknowledged = task.getStatus().getState();
-        container.acknowledgedHealth = task.getStatus().getContainer().getProvisionalHealth();
-        container.acknowledgedHooksBegun = task.getStatus().getContainer().getHooksBegun();
+        container.acknowledgedStatus = task.getStatus().getContainer();
         container.hasHooks = specOf(state, task).getPreStopCount() > 0;
+        container.roleQuery = RoleQueries.of(state, task);
+        if (container.roleQuery != 0 && container.roleQuery != container.answeredRoleQuery) {
+            container.answeredRoleQuery = container.roleQuery;
+            runPrimaryCommand(container);
+        }
         DesiredState desired = DeferredStops.effectiveDesiredState(state, task);
         if (desired.getVersion() >= container.desired.getVersion()) {
             container.desired = desired;
@@ -520,9 +536,7 @@ final class SimulatedAgent {
                                             case TASK_STATE_REJECTED -> "it failed";
                                             default -> "";
                                         })
-                                        .setContainer(ContainerStatus.newBuilder().setStarted(container.started)
-                                                .setHooksBegun(container.hooksBegun)
-                                                .setProvisionalHealth(container.health))
+                                        .setContainer(container.status())
                                         .setFailure(container.failure)
                                         .setRegistryTrouble(container.registryUnavailable)))
                         .build());

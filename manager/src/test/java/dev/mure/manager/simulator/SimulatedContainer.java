@@ -1,6 +1,7 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
@@ -19,7 +20,14 @@ final class SimulatedContainer {
     boolean registryUnavailable;
     TaskState state = TaskState.TASK_STATE_ACCEPTED;
     ProvisionalHealth health = ProvisionalHealth.NOT_PROVISIONAL;
-    ProvisionalHealth acknowledgedHealth = ProvisionalHealth.NOT_PROVISIONAL;
+    /** True while the primary command would succeed. */
+    boolean leads;
+    /** The result of that command's last run. */
+    boolean primary;
+    long roleQuery;
+    long answeredRoleQuery;
+    boolean unhealthy;
+    ContainerStatus acknowledgedStatus = ContainerStatus.getDefaultInstance();
     DesiredState desired;
     /** The latest state that the managers are known to have recorded. */
     TaskState acknowledged = TaskState.TASK_STATE_ASSIGNED;
@@ -29,7 +37,6 @@ final class SimulatedContainer {
     /** True if the latest assignment has stop hooks. */
     boolean hasHooks;
     boolean hooksBegun;
-    boolean acknowledgedHooksBegun;
     /** True if a process was ever started. */
     boolean started;
     /** True if a host crash interrupted the operation in progress. */
@@ -52,8 +59,13 @@ final class SimulatedContainer {
     }
 
     boolean hasUnacknowledgedStatus() {
-        return acknowledged != state || (isAlive() && acknowledgedHooksBegun != hooksBegun)
-                || (isAlive() && acknowledgedHealth != health);
+        return acknowledged != state || (isAlive() && !acknowledgedStatus.equals(status()));
+    }
+
+    ContainerStatus status() {
+        return ContainerStatus.newBuilder().setStarted(started).setProvisionalHealth(health).setHooksBegun(hooksBegun)
+                .setPrimary(primary && isAlive()).setUnhealthy(unhealthy && isAlive())
+                .setAnsweredRoleQuery(answeredRoleQuery).build();
     }
 
     boolean isTerminated() {

@@ -9,6 +9,7 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.judging.FailingRevisions;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.EventReplay;
@@ -336,6 +337,12 @@ final class Simulation {
         }
         if (transaction.getMutationsList().stream().anyMatch(Mutation::hasSettleRoutes)) {
             before.leavingTasks().forEach(task -> affectedNodes.add(task.getNodeId()));
+        }
+        for (Service service : after.services()) {
+            if (TaskPolicies.hasPrimaryCommand(after, service)) {
+                // Role queries depend on the rollout, and on other tasks.
+                after.tasksOfService(service.getId()).forEach(task -> affectedNodes.add(task.getNodeId()));
+            }
         }
         if (!affectedNodes.isEmpty()) {
             for (SimulatedAgent agent : agents) {

@@ -109,6 +109,8 @@ final class StackText {
         if (change.getExclusiveMountsCount() > 0) {
             lines.add("             exclusive: " + UpdatePlanText.describeExclusive(change.getExclusiveMountsList()));
         }
+        change.getPrimarySlotsList()
+                .forEach(slot -> lines.add("             primary: " + change.getName() + '.' + slot));
         if (change.hasShutdownDelay()) {
             lines.add("             shutdown delay: old tasks keep serving for "
                     + GoDuration.format(ProtoTime.toDuration(change.getShutdownDelay())) + " while another is ready");

@@ -109,7 +109,7 @@ public final class TaskList {
             listing.add(noTrunc ? task.getId() : DockerText.shortId(task.getId()), replaced ? " \\_ " + name : name,
                     noTrunc ? view.getImage() : DockerText.withoutDigest(view.getImage()),
                     showIds ? task.getNodeId() : view.getNodeName(),
-                    DockerText.capitalize(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
+                    DockerText.capitalize(DockerText.of(task.getDesired().getState())), currentState(view, invocation),
                     error(view, noTrunc, invocation),
                     PortListText.print(task.getStatus().getContainer().getPortsList()),
                     ReleaseText.format(noTrunc
@@ -135,9 +135,11 @@ public final class TaskList {
                 + (task.getOnlyNodeId().isEmpty() ? Integer.toString(task.getSlot()) : task.getOnlyNodeId());
     }
 
-    private static String currentState(Task task, Invocation invocation) {
+    private static String currentState(TaskView view, Invocation invocation) {
+        Task task = view.getTask();
         return DockerText.capitalize(DockerText.of(task.getStatus().getState())) + " "
-                + HumanDuration.ago(DockerText.since(task.getStatus().getAt(), invocation.environment().time().now()));
+                + HumanDuration.ago(DockerText.since(task.getStatus().getAt(), invocation.environment().time().now()))
+                + (view.getPrimary() ? " (primary)" : "");
     }
 
     /**

@@ -210,6 +210,7 @@ public final class ServiceViews {
                 .setGlobal(service.filter(Service::hasGlobal).isPresent())
                 .setTrouble(problems.describe(task))
                 .setLost(EffectiveTaskState.isLost(state, task))
+                .setPrimary(EffectiveTaskState.isPrimary(state, task))
                 .setAwaitedKillClockMillis(stopWaits.awaitedBy(task).map(TaskStop::killAtMillis).orElse(0L))
                 .setCell(cell)
                 .setJobRun(service.filter(Service::hasJob)

@@ -4,6 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -66,6 +67,10 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
                 || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
         if (stopsTasks && ShutdownDelay.millis(after) > 0) {
             change.setShutdownDelay(Durations.fromMillis(ShutdownDelay.millis(after)));
+        }
+        if (!next.getKeepsTasks() && TaskPolicies.hasPrimaryCommand(dryRun.state(), after)) {
+            before.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.isPrimary(before, task))
+                    .forEach(task -> change.addPrimarySlots(task.getSlot()));
         }
         List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), oldSpec, stored);
         if (!overwritten.isEmpty()) {

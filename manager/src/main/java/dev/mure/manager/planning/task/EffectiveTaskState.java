@@ -49,6 +49,11 @@ public final class EffectiveTaskState {
         return TaskStates.isAvailable(task) && !isLost(state, task);
     }
 
+    /** True if the task is a {@linkplain TaskStates#isPrimary primary} on a node that is not down. */
+    public static boolean isPrimary(ClusterState state, Task task) {
+        return TaskStates.isPrimary(task) && !isLost(state, task);
+    }
+
     /** True if the task is desired and is not terminated, lost or on a leaving node. */
     public static boolean fillsSlot(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task)

@@ -8,7 +8,7 @@ const MAX_SHOWN = 12;
 
 /** @param {v1.PlannedWaveJson} wave */
 const describeSlots = ({ slots = [] }) =>
-  slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map((planned) => planned.slot).join(' + ');
+  slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map(({ slot, primary }) => (primary ? `${slot} (primary)` : slot)).join(' + ');
 
 /** @param {{planned: v1.PlannedStackRollbackJson}} props */
 const StackRollback = ({ planned: { stack, targets, warnings } }) => html`

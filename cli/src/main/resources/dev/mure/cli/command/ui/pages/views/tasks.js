@@ -29,7 +29,7 @@ function TaskRow({ view, stack, used, onShowLog }) {
       <td>${nodeId && html`<a href=${routeTo('nodes', nodeId)}>${view.nodeName ?? nodeId}</a>`}</td>
       <td class="wide">${revision}</td>
       <td>
-        ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
+        ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'}${view.primary && ', primary'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
         ${(status.error || view.trouble) && html`<p class="error">${status.error || view.trouble}</p>`}
         ${lastCheck && html`<p class="muted">last check: ${joinNonEmpty([lastCheck.outcome, lastCheck.output], ': ')}</p>`}
         ${failedHook && html`<p class="muted">pre_stop hook ${failedHook.number}: ${joinNonEmpty([failedHook.outcome, failedHook.output], ': ')}</p>`}

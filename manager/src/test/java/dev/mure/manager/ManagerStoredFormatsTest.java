@@ -87,6 +87,7 @@ import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskStatus;
 import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.VolumeBackups;
@@ -583,6 +584,16 @@ class ManagerStoredFormatsTest {
         try (InputStream in = resource("provisional.container")) {
             assertThat(ContainerStatus.parseFrom(in).getProvisionalHealth())
                     .isEqualTo(ContainerStatus.ProvisionalHealth.FAILING);
+        }
+    }
+
+    @Test
+    void readsTheRoleOfAKeptTask() throws Exception {
+        try (InputStream in = resource("primary.status")) {
+            assertThat(TaskStatus.parseFrom(in)).isEqualTo(TaskStatus.newBuilder().setPrimaryClockMillis(7_000)
+                    .setContainer(ContainerStatus.newBuilder().setPrimary(true).setUnhealthy(true)
+                            .setAnsweredRoleQuery(9_000))
+                    .build());
         }
     }
 

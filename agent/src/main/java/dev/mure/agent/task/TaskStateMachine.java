@@ -17,7 +17,7 @@ import java.util.Optional;
  * of history, so that a restarted agent resumes where the previous one was killed.
  *
  * <p>Invariants: nothing is done without an assignment; a task in a terminal state is never started; a container is
- * stopped only on SHUTDOWN or REMOVE, if it is unhealthy, or if it runs after its task has terminated; it is removed
+ * stopped only on SHUTDOWN or REMOVE, if it is unhealthy and not kept, or if it runs after its task has terminated; it is removed
  * only on REMOVE. As in Swarm, a task with a health check is RUNNING only when it is healthy. An unhealthy task fails
  * only after it has been stopped, because no replacement may start while its container runs.
  */

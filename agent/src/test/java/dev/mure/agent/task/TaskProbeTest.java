@@ -12,6 +12,7 @@ import dev.mure.v1.Assignment;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,6 +65,24 @@ class TaskProbeTest extends SupervisionTestBase {
             assertThat(request.spec().getHealth()).isEqualTo(HealthConfig.newBuilder().addTest("NONE").build());
             assertThat(request.endpointPorts()).extracting(IngressPort::getTargetPort).containsExactly(80);
         });
+    }
+
+    @Test
+    void aKeptTaskIsProbedUntilItRecovers() throws Exception {
+        server.respondWith(ScriptedServer.OK);
+        registry.adopt("cluster");
+        Assignment.Builder assignment = observedAs("a", TaskState.TASK_STATE_ASSIGNED).toBuilder();
+        assignment.getSpecBuilder().setUnhealthyAction(TaskSpec.UnhealthyAction.KEEP).getContainerBuilder()
+                .setHealth(PROBE);
+        registry.apply(changed(assignment.build()));
+        awaitState("a", TaskState.TASK_STATE_RUNNING);
+
+        server.respondWith(ScriptedServer.UNAVAILABLE);
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().getUnhealthy());
+        server.respondWith(ScriptedServer.OK);
+        await().atMost(TIMEOUT).until(() -> !lastStatus("a").getContainer().getUnhealthy());
+
+        assertThat(runtime.calls()).containsExactly("prepare a", "start a");
     }
 
     @Test

@@ -68,6 +68,16 @@ class ServicePlanTest extends TestWithManager {
     }
 
     @Test
+    void marksThePrimary() {
+        PlanUpdateResponse.Builder plan = PLAN.toBuilder();
+        plan.getWavesBuilder(1).getSlotsBuilder(1).setPrimary(true);
+        manager.respond("PlanUpdate", plan.build());
+
+        assertThat(mure("service", "update", "--plan", "redis").out()).contains("redis.3 (primary) ")
+                .containsOnlyOnce("primary");
+    }
+
+    @Test
     void showsTheShutdownDelay() {
         manager.respond("PlanUpdate", PLAN.toBuilder().setShutdownDelay(SampleViews.seconds(20)).build());
 

@@ -59,6 +59,16 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
+    void marksThePrimary() {
+        ListTasksResponse.Builder tasks = history().toBuilder();
+        tasks.getTasksBuilder(4).setPrimary(true);
+        manager.respond("ListTasks", tasks.build());
+
+        assertThat(mure("service", "ps", "redis").out()).contains("Running 10 seconds ago (primary)")
+                .containsOnlyOnce("primary");
+    }
+
+    @Test
     void showsAKillInFull() {
         TaskView.Builder killed = SampleViews
                 .task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1, "").toBuilder();

@@ -9,6 +9,7 @@ import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.access.DeployerImages;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
 import dev.mure.v1.FileVersion;
@@ -19,6 +20,8 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Schedule;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackView;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +34,26 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
     private void deployMigration(UnaryOperator<ServiceSpec.Builder> job) throws RejectedException {
         shop.service("migrate", "job:1", job).deploy();
         assertThat(shop.advance(10).completeJob("migrate").runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+    }
+
+    @Test
+    void setsAPrimaryCommandAndKeepsUnhealthyTasksWithoutReplacingAny() throws RejectedException {
+        shop.deploySuccessfully();
+        List<Task> before = shop.state().tasksOfService(shop.storedService("web").getId());
+        UnaryOperator<ServiceSpec.Builder> member = spec -> spec.setTask(
+                spec.getTaskBuilder().addPrimaryCommand("leads").setUnhealthyAction(TaskSpec.UnhealthyAction.KEEP));
+
+        shop.service("web", "web:1", member);
+
+        assertThat(deployFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.state().tasksOfService(shop.storedService("web").getId())).isEqualTo(before);
+        TaskSpec assigned = ExpandedSpec.of(shop.state(), before.getFirst());
+        assertThat(assigned.getPrimaryCommandList()).containsExactly("leads");
+        assertThat(assigned.getUnhealthyAction()).isEqualTo(TaskSpec.UnhealthyAction.KEEP);
+
+        shop.cluster.reportContainer(before.getFirst(), container -> container.setPrimary(true));
+        shop.service("web", "web:2", member);
+        assertThat(deployFromCi(request()).getChanges(0).getPrimarySlotsList()).containsExactly(1);
     }
 
     @Test

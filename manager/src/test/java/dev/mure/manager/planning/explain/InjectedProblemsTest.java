@@ -13,6 +13,7 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.Label;
+import dev.mure.v1.LastCheck;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
@@ -35,6 +36,7 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeDriver;
 import dev.mure.v1.VolumeOptions;
 import java.io.IOException;
@@ -610,6 +612,22 @@ class InjectedProblemsTest {
 
         assertThat(explainAll(web, ManagerObservations.HEALTHY)).filteredOn(found -> found.getCause().equals(cause))
                 .singleElement().asString().contains("--limit-memory 128MiB web").doesNotContain("fixed image");
+    }
+
+    @Test
+    void reportsAKeptTaskUntilItRecovers() {
+        Scenario web = Scenario.nodes(1).create("v1", 2).settleFor(10_000);
+        web.reportContainer(web.newest(2),
+                container -> container.setUnhealthy(true).setLastCheck(LastCheck.newBuilder().setOutput("no quorum")));
+
+        assertThat(explainAll(web, ManagerObservations.HEALTHY)).singleElement().satisfies(found -> {
+            assertThat(found.getCause()).isEqualTo("unhealthy");
+            assertThat(found.getUrgency()).isEqualTo(Urgency.URGENCY_BROKEN);
+            assertThat(found.toString()).contains("kept running without traffic", "no quorum");
+        });
+
+        web.reportContainer(web.newest(2), container -> container.clearUnhealthy().clearLastCheck());
+        assertThat(explainAll(web, ManagerObservations.HEALTHY)).isEmpty();
     }
 
     @Test

@@ -45,7 +45,7 @@ class PrimaryIT {
 
         mure.run("service", "update", "--primary-cmd", "test -e /leads", "--unhealthy-action", "keep", "db")
                 .succeeded();
-        exec(2, "touch /leads");
+        exec(2, ": >/leads");
         awaitLine("db.2", "(primary)");
         makeSick(3);
         assertThat(mure.run("explain", "db").out()).contains("kept running without traffic", "no quorum");
@@ -60,7 +60,7 @@ class PrimaryIT {
         makeSick(3);
         assertThat(mure.run("service", "update", "--plan", "--force", "db").succeeded())
                 .containsSubsequence("db.3", "db.1", "db.2 (primary)");
-        exec(1, "touch /leads");
+        exec(1, ": >/leads");
         exec(2, "rm /leads");
         mure.run("service", "update", "--force", "db").succeeded();
 

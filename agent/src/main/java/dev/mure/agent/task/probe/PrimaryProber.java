@@ -175,7 +175,7 @@ public final class PrimaryProber {
                 return false;
             } finally {
                 if (exitCode.cancel(true)) {
-                    processes.terminate();
+                    processes.kill();
                 }
             }
         }

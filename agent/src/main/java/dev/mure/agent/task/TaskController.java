@@ -335,7 +335,7 @@ final class TaskController {
             // A signal cannot be taken back, even if the check passes again or a restarted agent has lost its result.
             health = new ContainerHealth.Unhealthy("it had already received its stop signal");
         } else if (health instanceof ContainerHealth.Unhealthy && TaskProbes.keepsUnhealthy(assignment)
-                && stops.get(taskId).isEmpty()) {
+                && stops.progress(taskId).isEmpty()) {
             // A kept task stays in its state until its check passes. If it exits meanwhile, that is its own doing.
             health = new ContainerHealth.Starting();
         }

@@ -429,7 +429,8 @@ public final class Scenario {
     /** Changes settings that create no revision. */
     public Scenario taskPolicies(UnaryOperator<TaskSpec.Builder> change) {
         Revision.Builder current = state().currentRevision(service()).orElseThrow().toBuilder();
-        return commit(Mutation.newBuilder().setPutRevision(current.setTask(change.apply(current.getTask().toBuilder()))))
+        return commit(
+                Mutation.newBuilder().setPutRevision(current.setTask(change.apply(current.getTask().toBuilder()))))
                 .leaderChange();
     }
 

@@ -110,7 +110,8 @@ final class ScenarioNodes {
                     .ifPresent(observed -> reports.add(observation(task, observed, status -> status)));
             if (RoleQueries.isUnanswered(state, task) && isConnected(task)) {
                 reports.add(
-                        containerReport(task, container -> container.setAnsweredRoleQuery(RoleQueries.of(state, task))));
+                        containerReport(task,
+                                container -> container.setAnsweredRoleQuery(RoleQueries.of(state, task))));
             }
         }
         return reports;

@@ -83,7 +83,8 @@ public final class UpdatePlanText {
         for (int i = 0; i < waves.size(); i++) {
             String number = Integer.toString(i + 1);
             for (PlannedSlot slot : waves.get(i).getSlotsList()) {
-                table.row(number, service + "." + slot.getSlot() + (slot.getPrimary() ? " (primary)" : ""), orNone(slot.getFromNodeName()),
+                table.row(number, service + "." + slot.getSlot() + (slot.getPrimary() ? " (primary)" : ""),
+                        orNone(slot.getFromNodeName()),
                         orNone(slot.getToNodeName()), DockerText.of(slot.getOrder()));
             }
             if (!waves.get(i).getPause().isEmpty()) {

@@ -154,7 +154,8 @@ final class MoveLog {
                         .stream()
                         .map(slot -> new Move(slot.getKey(), oldTask(slot.getKey()).map(Task::getNodeId).orElse(""),
                                 newNodeId(finalState, slot.getKey()), slot.getValue(),
- oldTask(slot.getKey()).filter(task -> EffectiveTaskState.isPrimary(finalState, task)).isPresent()))
+                                oldTask(slot.getKey()).filter(task -> EffectiveTaskState.isPrimary(finalState, task))
+                                        .isPresent()))
                         .toList(), wave.pause, List.copyOf(wave.shares)))
                 .toList();
     }

@@ -216,7 +216,8 @@ final class EvictionPlanner implements Planner {
          */
         private boolean mayStop(Slot slot, Task old, Task successor, int budgetLeft) {
             if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
-                return TaskStates.isAvailable(successor) || (TaskStates.isRunning(successor) && !TaskStates.isAvailable(old));
+                return TaskStates.isAvailable(successor)
+                        || (TaskStates.isRunning(successor) && !TaskStates.isAvailable(old));
             }
             boolean ready = !TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
             return (ready || waitsForNode(successor, old)) && slot.hasNoStoppingTasks(state)

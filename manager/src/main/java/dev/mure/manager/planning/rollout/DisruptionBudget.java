@@ -78,7 +78,8 @@ public final class DisruptionBudget {
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
-                : slots.stream().filter(slot -> countsAsUnavailable(slot) && !isKeptUnhealthy(slot)).mapToLong(this::recoveryDeadlineMillis).min();
+                : slots.stream().filter(slot -> countsAsUnavailable(slot) && !isKeptUnhealthy(slot))
+                        .mapToLong(this::recoveryDeadlineMillis).min();
     }
 
     /** Returns how many slots a policy lets be updated concurrently: 1 if unset, and all for a count of 0. */

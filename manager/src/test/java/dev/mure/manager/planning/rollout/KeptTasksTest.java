@@ -73,7 +73,8 @@ class KeptTasksTest {
         web.update("v2").runAgentSteps(1);
         assertThat(web.oldest(2).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
 
-        assertThat(web.settle().desiredTasks()).matches("1 v1 running/running.*, 2 v2 running/running, 3 v2 running/running");
+        assertThat(web.settle().desiredTasks())
+                .matches("1 v1 running/running.*, 2 v2 running/running, 3 v2 running/running");
         assertThat(web.settleFor(20_000).update()).startsWith("completed");
     }
 

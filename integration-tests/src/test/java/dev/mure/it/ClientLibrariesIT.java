@@ -17,7 +17,7 @@ import com.github.dockerjava.api.model.UpdateConfig;
 import com.github.dockerjava.core.DefaultDockerClientConfig;
 import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;

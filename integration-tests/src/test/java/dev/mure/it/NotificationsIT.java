@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.ManagerNode;

@@ -7,7 +7,7 @@ import dev.mure.it.bench.store.MureStore;
 import dev.mure.it.bench.store.ReplicatedStore;
 import dev.mure.it.bench.store.WriteLoad;
 import dev.mure.it.cluster.PreviousVersion;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.Distribution;
 import java.io.IOException;
 import java.nio.file.Path;

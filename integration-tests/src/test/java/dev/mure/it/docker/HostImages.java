@@ -1,7 +1,7 @@
 package dev.mure.it.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;

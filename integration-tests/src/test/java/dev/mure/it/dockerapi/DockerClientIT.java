@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;

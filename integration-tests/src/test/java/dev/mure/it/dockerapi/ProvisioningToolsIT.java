@@ -3,7 +3,7 @@ package dev.mure.it.dockerapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;

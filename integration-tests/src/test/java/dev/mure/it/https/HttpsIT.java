@@ -10,7 +10,7 @@ import com.microsoft.playwright.Browser.NewPageOptions;
 import com.microsoft.playwright.Page;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.browser.Browser;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.traffic.RequestLoad;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;

@@ -1,6 +1,6 @@
 package dev.mure.it.https;
 
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;

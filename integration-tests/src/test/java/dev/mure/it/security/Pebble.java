@@ -1,6 +1,6 @@
 package dev.mure.it.security;
 
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.Polling;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.browser.RunningUi;
 import dev.mure.it.cluster.TestImages;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;

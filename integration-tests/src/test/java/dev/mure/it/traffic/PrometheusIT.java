@@ -7,7 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;

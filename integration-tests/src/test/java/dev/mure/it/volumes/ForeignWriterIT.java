@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;

@@ -1,7 +1,7 @@
 package dev.mure.it.volumes;
 
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.MureCli;
 import java.io.IOException;

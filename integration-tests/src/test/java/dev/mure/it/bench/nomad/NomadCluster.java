@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

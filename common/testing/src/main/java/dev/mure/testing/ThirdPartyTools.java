@@ -1,4 +1,4 @@
-package dev.mure.it.cluster;
+package dev.mure.testing;
 
 import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.abort;

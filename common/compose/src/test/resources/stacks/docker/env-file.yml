@@ -1,9 +1,7 @@
-# has: env: COMMENT=x # y env: DOLLAR=$TAG env: LEVEL=own env: QUOTED=\"q\" env: TAG=1.2
-# warns: parts/app.env:4: quotes, comments and trailing spaces are part of the value
-# warns: parts/app.env:6: $ is part of the value
+# has: env: EMPTY= env: LEVEL=own env: TAG=1.2 env: URL=http://a/?b=c#d
 services:
   app:
     image: app:1
-    env_file: parts/app.env
+    env_file: parts/plain.env
     environment:
       LEVEL: own

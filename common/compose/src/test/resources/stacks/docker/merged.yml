@@ -8,13 +8,13 @@ services:
   web:
     image: web:1
     command: serve --debug
-    environment: [KEPT=1, LEVEL=debug]
+    environment: [KEPT=1, NEW=1]
     dns: [192.0.2.1]
     ports: ["443:443", "80:8080"]
     volumes: ["data:/z", "./dev:/a"]
-    secrets: [password]
+    secrets: [{source: password, target: db, mode: 0400}]
     networks:
-      back: {aliases: [dev]}
+      back:
     logging: {driver: json-file, options: {max-size: 1m}}
     deploy:
       replicas: 2
@@ -27,7 +27,6 @@ networks:
   back:
 volumes:
   data:
-    labels: {stage: dev}
   cache:
     labels: {stage: dev}
 secrets:

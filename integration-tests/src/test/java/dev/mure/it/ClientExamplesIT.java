@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.client.MureClient;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
@@ -14,6 +13,7 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.SteppedClock;
 import dev.mure.lab.internal.TestDirectory;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.RolloutState;

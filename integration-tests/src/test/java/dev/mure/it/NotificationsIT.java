@@ -3,11 +3,11 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;

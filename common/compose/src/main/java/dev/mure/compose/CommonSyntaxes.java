@@ -33,7 +33,7 @@ final class CommonSyntaxes {
     /** A mapping, or a list of {@code KEY=VALUE}. A key may have no value. */
     static final ValueSyntax KEY_VALUES =
             mappingOf((value, _) -> value.isPresent() ? value.withContent(value.text()) : value)
-                    .withPreprocessor((value, _) -> value.isList() ? parseKeyValues(value) : value);
+                    .withPreprocessor((value, _) -> keyValuesToMapping(value));
     /** A list of {@code NAME:ADDRESS}, or a mapping from names to addresses. */
     static final ValueSyntax HOSTS =
             STRING_LIST.withPreprocessor((hosts, context) -> hosts.isMapping() ? hostsToList(hosts, context) : hosts);
@@ -134,13 +134,20 @@ final class CommonSyntaxes {
                 : value;
     }
 
+    private static YamlValue keyValuesToMapping(YamlValue value) {
+        if (value.isScalar() && value.text().contains("=")) {
+            throw value.error("KEY=VALUE is an entry of a list: put each on a line of its own, after \"- \"");
+        }
+        return value.isList() ? parseKeyValues(value) : value;
+    }
+
     /** Converts a list of {@code KEY=VALUE} to a mapping. */
     static YamlValue parseKeyValues(YamlValue list) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         for (YamlValue item : list.items()) {
             if (item.isMapping()) {
                 throw item.error(
-                        "expected - KEY=VALUE, in quotes if it has \": \" in it; or KEY: VALUE without the dash");
+                        "expected - KEY=VALUE, in quotes if it has \": \" in it; or KEY: VALUE and << without the dash");
             }
             if (!item.text().isEmpty()) {
                 String[] pair = item.text().split("=", 2);

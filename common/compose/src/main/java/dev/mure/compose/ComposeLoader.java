@@ -19,7 +19,8 @@ import java.util.function.Supplier;
 /** Merges compose files into one long-form document, resolving {@code include} and {@code extends}. */
 final class ComposeLoader {
     private static final String SERVICES = "services";
-    private static final List<String> SECTIONS = List.of(SERVICES, "networks", "volumes", "secrets", "configs");
+    private static final String VOLUMES = "volumes";
+    private static final List<String> SECTIONS = List.of(SERVICES, "networks", VOLUMES, "secrets", "configs");
     private static final KeyTable INCLUDE =
             new KeyTable().key("path", CommonSyntaxes.STRING_LIST).key("project_directory", CommonSyntaxes.STRING)
                     .key("env_file", CommonSyntaxes.STRING_LIST);
@@ -31,7 +32,7 @@ final class ComposeLoader {
             // Services are read individually later, because they can extend each other.
             .key(SERVICES, CommonSyntaxes.ANY.withMerge(CommonSyntaxes.mappingOf(ServiceKeys.SYNTAX)::merge))
             .key("networks", StackNamespace.sectionSyntax(NetworkKeys.DECLARATION))
-            .key("volumes", StackNamespace.sectionSyntax(MountKeys.DECLARATION_SYNTAX))
+            .key(VOLUMES, StackNamespace.sectionSyntax(MountKeys.DECLARATION))
             .key("secrets", StackNamespace.sectionSyntax(SecretAndConfigKeys.SECRET))
             .key("configs", StackNamespace.sectionSyntax(SecretAndConfigKeys.CONFIG))
             .ignore("it is for docker compose", "models");
@@ -61,13 +62,13 @@ final class ComposeLoader {
      */
     static ReadContext withEnvFiles(ReadContext context, List<YamlValue> files) {
         boolean useDotEnv = files.isEmpty() && Files.isRegularFile(context.directory().resolve(".env"));
-        Map<String, String> values = new HashMap<>();
+        Map<String, DotEnv.Variable> variables = new HashMap<>();
         for (YamlValue file : useDotEnv ? List.of(YamlValue.of(".env")) : files) {
             Path path = context.resolvePath(file);
             DotEnv.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()),
-                    context, values);
+                    context, variables);
         }
-        return context.withDefaults(values);
+        return DotEnv.asDefaults(variables, context);
     }
 
     /** Returns the context in which a part of the document was read. */
@@ -104,20 +105,34 @@ final class ComposeLoader {
             YamlValue included = loadIncludes(document.get("include"), context);
             YamlValue later = KEYS.merge(
                     included.withUnlessEmpty(SERVICES, included.get(SERVICES)
-                            .mapEntries((name, service) -> merger.removeOverridden(service, current.get(name)))),
+                            .mapEntries((name, service) -> prepareMerge(service, current.get(name), context))),
                     document.without("include").with(SERVICES, current));
-            YamlValue earlier = merged.get(SERVICES)
-                    .mapEntries(
-                            (name, service) -> merger.removeOverridden(
-                                    EnvironmentKeys.removeOverridden(service, current.get(name), context),
-                                    current.get(name)));
+            YamlValue earlier =
+                    merged.get(SERVICES)
+                            .mapEntries((name, service) -> prepareMerge(service, current.get(name), context));
             current.entries().keySet().stream().filter(earlier::has).map(earlier::get)
                     .forEach(context.budget()::charge);
             context.budget().charge(raw.location(),
                     merged.children().stream().mapToInt(section -> section.children().size()).sum(), 0);
             merged = KEYS.merge(merged.with(SERVICES, earlier), later);
         }
-        return CommonSyntaxes.withoutResets(merged);
+        return completeDeclarations(CommonSyntaxes.withoutResets(merged), context);
+    }
+
+    /** Applies the rules that concern several keys of a declaration, which may come from different files. */
+    private static YamlValue completeDeclarations(YamlValue document, ReadContext context) {
+        return document.mapEntries((section, value) -> switch (section) {
+            case VOLUMES -> value.mapEntries((_, volume) -> MountKeys.resolveDevice(volume, context));
+            case SecretAndConfigKeys.SECRETS, SecretAndConfigKeys.CONFIGS ->
+                    value.mapEntries((_, file) -> SecretAndConfigKeys.withoutOverriddenSource(file));
+            default -> value;
+        });
+    }
+
+    /** Returns the earlier service without the settings that the later one writes differently. */
+    private YamlValue prepareMerge(YamlValue earlier, YamlValue later, ReadContext context) {
+        PortKeys.warnAboutReplacedAddresses(earlier.get("ports"), later.get("ports"), context.warnings());
+        return merger.removeOverridden(earlier, later);
     }
 
     private YamlValue readService(String name, YamlValue siblings, ReadContext context) {
@@ -156,7 +171,7 @@ final class ComposeLoader {
                 () -> CommonSyntaxes.withoutResets(
                         readService(name, candidates,
                                 file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context)));
-        return ServiceKeys.SYNTAX.merge(merger.removeOverridden(extended, service), service.without("extends"));
+        return ServiceKeys.SYNTAX.merge(prepareMerge(extended, service, context), service.without("extends"));
     }
 
     private YamlValue loadIncludes(YamlValue includes, ReadContext context) {
@@ -207,7 +222,7 @@ final class ComposeLoader {
         }
     }
 
-    private static YamlValue interpolate(YamlValue raw, ReadContext context) {
+    static YamlValue interpolate(YamlValue raw, ReadContext context) {
         return context.interpolates() ? Interpolation.interpolate(raw, context) : raw;
     }
 }

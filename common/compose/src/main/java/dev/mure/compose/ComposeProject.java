@@ -13,6 +13,7 @@ import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.docker.ImageBuild;
 import dev.mure.spec.SpecProblem;
 import dev.mure.spec.StackValidation;
+import dev.mure.v1.EnvFileLine;
 import dev.mure.v1.Mount;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackFile;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,14 +57,16 @@ public final class ComposeProject {
     /**
      * The files to read and their environment.
      *
-     * @param files one or more paths as the user typed them; {@code -} is standard input. Later files override earlier
-     *     ones
+     * @param stack the name that the user has given the stack, if any
+     * @param files paths as the user typed them, or none for the {@linkplain DefaultFiles default}; {@code -} is
+     *     standard input. Later files override earlier ones
      * @param environment the shell's environment variables
      * @param envFiles files to read instead of the {@code .env} next to the first file
      * @param profiles the enabled profiles; if empty, the variable {@code COMPOSE_PROFILES} is used
      * @param interpolate if false, variables are left unresolved, which is useful only for {@link #config}
      */
-    public record Input(List<String> files, InputStream standardInput, Map<String, String> environment,
+    public record Input(Optional<String> stack, List<String> files, InputStream standardInput,
+            Map<String, String> environment,
             Path workingDirectory,
             List<String> envFiles, List<String> profiles, boolean interpolate) {}
 
@@ -79,6 +83,9 @@ public final class ComposeProject {
     private final Map<String, FlagKeys> flagKeys;
     /** Cached by stack name. */
     private final Map<String, ProblemLocator> locators = new HashMap<>();
+    /** The variables from env files that differ from their raw lines, by the key of their service. */
+    private final Map<String, List<DotEnv.Variable>> rewrittenVariables = new LinkedHashMap<>();
+    private final Optional<String> name;
     private final ReadContext context;
     private final YamlValue document;
     /** The document including the services of inactive profiles. */
@@ -95,24 +102,54 @@ public final class ComposeProject {
                 new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)),
                         input.interpolate(),
                         new ComposeFileSystem(directory, new ExpansionBudget(), new HashSet<>()), warnings);
-        List<YamlValue> documents =
-                input.files().stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
-        String first = input.files().getFirst();
-        // A shell's process substitution, <(command), has no meaningful directory.
-        boolean piped =
-                first.equals(STANDARD_INPUT) || !Files.isRegularFile(shellContext.resolvePath(YamlValue.of(first)));
-        context = ComposeLoader.withEnvFiles(
-                piped ? shellContext : shellContext.withDirectoryOf(shellContext.resolvePath(YamlValue.of(first))),
+        ReadContext variables = ComposeLoader.withEnvFiles(inProjectDirectory(input.files(), shellContext),
                 input.envFiles().stream()
                         .map(file -> YamlValue.of(shellContext.resolvePath(YamlValue.of(file)).toString())).toList());
+        List<String> files = input.files().isEmpty() ? List.of(DefaultFiles.select(variables)) : input.files();
+        List<YamlValue> documents =
+                files.stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
+        name = input.stack().or(() -> declaredName(documents, variables));
+        context = variables.withDefault("COMPOSE_PROJECT_NAME", name.orElseGet(() -> nameOf(variables.directory())));
         YamlValue merged = loader.merge(documents, context);
         if (merged.get(SERVICES).entries().isEmpty()) {
-            throw new SourceLocation(displayName(first), 0)
+            throw new SourceLocation(displayName(files.getFirst()), 0)
                     .error("has no services: list them under the top-level key services");
         }
         ComposeLoader.KEYS.warnAboutIgnored(merged, context.warnings());
         fullDocument = merged;
-        document = merged.with(SERVICES, activeServices(merged.get(SERVICES), input.profiles()));
+        YamlValue active = merged.with(SERVICES, activeServices(merged.get(SERVICES), input.profiles()));
+        document = context.interpolates()
+                && active.get(SERVICES).children().size() < merged.get(SERVICES).children().size()
+                        ? withoutInactiveFiles(active)
+                        : active;
+    }
+
+    private static ReadContext inProjectDirectory(List<String> files, ReadContext shellContext) {
+        // A shell's process substitution, <(command), has no meaningful directory.
+        return files.stream().findFirst().filter(file -> !file.equals(STANDARD_INPUT))
+                .map(file -> shellContext.resolvePath(YamlValue.of(file))).filter(Files::isRegularFile)
+                .map(shellContext::withDirectoryOf).orElse(shellContext);
+    }
+
+    /** Reads the top-level {@code name} ahead of the other keys, which may refer to it. */
+    private static Optional<String> declaredName(List<YamlValue> documents, ReadContext context) {
+        return documents.stream().map(document -> document.get("name"))
+                .filter(name -> name.isPresent() || name.mergeMode() != YamlValue.MergeMode.DEFAULT)
+                .reduce((_, later) -> later).map(name -> ComposeLoader.interpolate(name, context).text())
+                .filter(name -> !name.isEmpty());
+    }
+
+    /** Returns the name that Compose gives to a project without one. */
+    private static String nameOf(Path directory) {
+        return Objects.toString(directory.getFileName(), "").toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "")
+                .replaceFirst("^[_-]+", "");
+    }
+
+    private YamlValue withoutInactiveFiles(YamlValue active) {
+        StackNamespace namespace = new StackNamespace(name.orElse(PLACEHOLDER_NAME), active, new WarningCollector());
+        return InactiveFiles.remove(namespace,
+                new StackReader(namespace, flagKeys, errors.copy()).read((_, _) -> ByteString.EMPTY),
+                fullDocument.get(SERVICES).children());
     }
 
     /** Reads files whose {@code x-mure} has only the nested form. */
@@ -155,9 +192,9 @@ public final class ComposeProject {
         return this;
     }
 
-    /** Returns the top-level {@code name}. */
+    /** Returns the stack's name: the one that the user has given, or else the top-level {@code name}. */
     public Optional<String> name() {
-        return Optional.of(document.get("name").text()).filter(name -> !name.isEmpty());
+        return name;
     }
 
     /**
@@ -253,6 +290,16 @@ public final class ComposeProject {
         StackNamespace namespace = new StackNamespace(stack, fullDocument, context.warnings());
         return fullDocument.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
                 .map(namespace::serviceName).toList();
+    }
+
+    /** Returns the lines of env files that Docker's stacks would read differently. */
+    public List<EnvFileLine> envFileLines(String stack) {
+        StackNamespace namespace = new StackNamespace(stack, document, context.warnings());
+        List<EnvFileLine> lines = new ArrayList<>();
+        rewrittenVariables.forEach((key, variables) -> variables.forEach(variable -> lines.add(EnvFileLine.newBuilder()
+                .setService(namespace.serviceName(key)).setFile(variable.value().location().file())
+                .setText(variable.rawLine()).build())));
+        return lines;
     }
 
     /**
@@ -357,14 +404,16 @@ public final class ComposeProject {
             throw all.error("all are disabled: add --profile " + knownProfiles.iterator().next());
         }
         return context.interpolates()
-                ? active.mapEntries((_, service) -> errors.attempt(() -> resolve(service)).orElse(service))
+                ? active.mapEntries((key, service) -> errors.attempt(() -> resolve(key, service)).orElse(service))
                 : active;
     }
 
     /** Returns the service with the values that come from other files, variables and the project's directory. */
-    private YamlValue resolve(YamlValue service) {
+    private YamlValue resolve(String key, YamlValue service) {
         ReadContext own = loader.contextOf(service, context);
-        return BuildKeys.resolve(HookKeys.resolve(EnvironmentKeys.resolve(service, own), own),
+        EnvironmentKeys.Resolved resolved = EnvironmentKeys.resolve(service, own);
+        rewrittenVariables.put(key, resolved.rewritten());
+        return BuildKeys.resolve(HookKeys.resolve(resolved.service(), own),
                 loader.contextOf(service.get(BuildKeys.BUILD), context));
     }
 

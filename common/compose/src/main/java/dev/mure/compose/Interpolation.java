@@ -15,10 +15,33 @@ final class Interpolation {
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
     private static final Pattern OPERATOR = Pattern.compile(":?[-+?]");
 
+    /** Names no variable, because the name is probably a part of a password. */
+    private static final String CUT_WORD = "a $ after a letter or digit begins a variable that is not set, as in ab$cd:"
+            + " write ab$$cd for the whole text, or ab${cd:-} for the cut one that Compose uses;"
+            + " a database may have been initialized with either";
+
     private final String text;
     private final SourceLocation location;
     private final ReadContext context;
     private int position;
+    /** The position after the last {@code $NAME} that had a value. */
+    private int endOfVariable;
+    private boolean cutsWord;
+
+    /**
+     * An interpolated text.
+     *
+     * @param cutsWord true if an unset variable has removed a part of a word, as in {@code pa$word}
+     */
+    record Result(String text, SourceLocation location, boolean cutsWord) {
+        /** Returns the text, and throws if it is cut. */
+        String get() {
+            if (cutsWord) {
+                throw location.error(CUT_WORD);
+            }
+            return text;
+        }
+    }
 
     private Interpolation(String text, SourceLocation location, ReadContext context) {
         this.text = text;
@@ -26,14 +49,15 @@ final class Interpolation {
         this.context = context;
     }
 
-    static String interpolate(String text, SourceLocation location, ReadContext context) {
-        return new Interpolation(text, location, context).read(0, true);
+    static Result interpolate(String text, SourceLocation location, ReadContext context) {
+        Interpolation interpolation = new Interpolation(text, location, context);
+        return new Result(interpolation.read(0, true), location, interpolation.cutsWord);
     }
 
     static YamlValue interpolate(YamlValue document, ReadContext context) {
         return document.mapScalars(
                 value -> value.text().contains("$")
-                        ? value.withContent(interpolate(value.text(), value.location(), context))
+                        ? value.withContent(interpolate(value.text(), value.location(), context).get())
                         : value);
     }
 
@@ -71,13 +95,18 @@ final class Interpolation {
     }
 
     private String readUnbraced(int depth) {
+        int dollar = position - 1;
         String name = consume(NAME);
         Optional<String> value = context.variable(name);
         // Docker uses defaults verbatim, and they may contain password hashes.
         if (name.isEmpty() || (value.isEmpty() && depth > 0)) {
             return '$' + name;
         }
-        if (value.isEmpty()) {
+        if (value.isPresent()) {
+            endOfVariable = position;
+        } else if (dollar > endOfVariable && Character.isLetterOrDigit(text.codePointBefore(dollar))) {
+            cutsWord = true;
+        } else {
             // The name may be part of a password, except in an image.
             context.warnings().addUnset(location, location.key().equals("image") ? name : "after a $",
                     "the variable after a $ is not set and counts as empty: set it, or write $$ for a dollar sign");

@@ -26,7 +26,6 @@ final class MountKeys {
             .field("driver", "driver_config.name")
             .field("driver_opts", "driver_config.options")
             .withExtension();
-    static final ValueSyntax DECLARATION_SYNTAX = DECLARATION.withPreprocessor(MountKeys::resolveDevice);
     static final KeyTable KEYS = new KeyTable(Mount.getDescriptor())
             .fields("type", "source", "target", "read_only")
             .field("bind", "bind_options", new KeyTable(BindOptions.getDescriptor())
@@ -112,9 +111,16 @@ final class MountKeys {
         return mount.withUnlessEmpty("bind", mount.get("bind").without("selinux"));
     }
 
-    /** Resolves the {@code device} of a volume that binds a directory, because the engine needs an absolute path. */
-    private static YamlValue resolveDevice(YamlValue volume, ReadContext context) {
-        YamlValue options = CommonSyntaxes.KEY_VALUES.read(volume.get("driver_opts"), context);
+    /**
+     * Resolves the {@code device} of a volume that binds a directory, because the engine needs an absolute path.
+     *
+     * @param volume the merged declaration, whose options may come from several files
+     */
+    static YamlValue resolveDevice(YamlValue volume, ReadContext context) {
+        YamlValue options = volume.get("driver_opts");
+        if (!options.isMapping()) {
+            return volume;
+        }
         YamlValue device = options.get("device");
         boolean binds = volume.get("driver").textOr("local").equals("local")
                 && Stream.of(options.get("o").text().split(",", -1)).anyMatch(Set.of("bind", "rbind")::contains);

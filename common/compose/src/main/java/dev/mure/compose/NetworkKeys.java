@@ -25,7 +25,7 @@ final class NetworkKeys {
             new KeyTable().key("subnet", CommonSyntaxes.STRING).ignore(ASSIGNED_BY_CLUSTER, "gateway", "ip_range",
                     "aux_addresses");
     private static final KeyTable ATTACHMENT = new KeyTable(NetworkAttachment.getDescriptor())
-            .field("aliases", "aliases", CommonSyntaxes.STRING_LIST.withMerge((_, later) -> later))
+            .fields("aliases")
             .ignore(ASSIGNED_BY_CLUSTER, "ipv4_address", "ipv6_address", "link_local_ips", "mac_address")
             .ignore("interfaces and routes are set up by the node", "driver_opts", "interface_name", "priority",
                     "gw_priority")
@@ -37,7 +37,8 @@ final class NetworkKeys {
             .field("internal", "network.internal")
             .field("attachable", "network.attachable")
             .field("ipam", "",
-                    new KeyTable().key("driver", CommonSyntaxes.STRING).key("config", CommonSyntaxes.list(RANGE))
+                    new KeyTable().key("driver", CommonSyntaxes.STRING)
+                            .key("config", CommonSyntaxes.list(RANGE).withMerge((_, later) -> later))
                             .ignore(ASSIGNED_BY_CLUSTER, "options"))
             .ignore("networks have IPv4 addresses", "enable_ipv4", "enable_ipv6");
     static final ValueSyntax SYNTAX = CommonSyntaxes.mappingOrKeyList(ATTACHMENT);

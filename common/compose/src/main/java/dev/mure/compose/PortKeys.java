@@ -8,7 +8,9 @@ import dev.mure.docker.PortEntry;
 import dev.mure.docker.PortText;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -83,6 +85,26 @@ final class PortKeys {
     private static List<String> mergeKeys(YamlValue port) {
         return List.of(port.get("published").textOr(':' + port.get("target").text()) + '/'
                 + port.get("protocol").textOr("tcp"));
+    }
+
+    /** Compose would open a port at both addresses, but a service can publish it only once. */
+    static void warnAboutReplacedAddresses(YamlValue earlier, YamlValue later, WarningCollector warnings) {
+        if (!earlier.isList() || later.mergeMode() != YamlValue.MergeMode.DEFAULT) {
+            return;
+        }
+        Map<List<String>, YamlValue> bound = new HashMap<>();
+        earlier.children().stream().filter(PortKeys::hasAddress).forEach(port -> bound.put(mergeKeys(port), port));
+        later.children().stream().filter(PortKeys::hasAddress).forEach(port -> {
+            YamlValue replaced = bound.get(mergeKeys(port));
+            if (replaced != null && !replaced.get("host_ip").text().equals(port.get("host_ip").text())) {
+                warnings.add(port.location(), "replaces the address in " + replaced.location().fileAndLine()
+                        + ", since a port is published at one address: write \"ports: !override\" if that is intended");
+            }
+        });
+    }
+
+    private static boolean hasAddress(YamlValue port) {
+        return port.isMapping() && port.has("host_ip");
     }
 
     static PortEntry read(YamlValue value, WarningCollector warnings) {

@@ -5,7 +5,6 @@ import dev.mure.compose.yaml.WarningCollector;
 import dev.mure.compose.yaml.YamlValue;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -36,9 +35,19 @@ record ReadContext(Path directory, Function<String, Optional<String>> variables,
     }
 
     /** Returns a context with fallback values for variables that are not yet set. */
-    ReadContext withDefaults(Map<String, String> defaults) {
-        return new ReadContext(directory, name -> variable(name).or(() -> Optional.ofNullable(defaults.get(name))),
-                interpolates, fileSystem, warnings);
+    ReadContext withDefaults(Function<String, Optional<String>> defaults) {
+        return withVariables(name -> variable(name).or(() -> defaults.apply(name)));
+    }
+
+    /** Returns a context in which a variable has the value, unless it has another one that is not empty. */
+    ReadContext withDefault(String variable, String value) {
+        return withVariables(name -> name.equals(variable)
+                ? variable(name).filter(found -> !found.isEmpty()).or(() -> Optional.of(value))
+                : variable(name));
+    }
+
+    private ReadContext withVariables(Function<String, Optional<String>> newVariables) {
+        return new ReadContext(directory, newVariables, interpolates, fileSystem, warnings);
     }
 
     /** True if the value contains an unresolved variable, so that it cannot be interpreted yet. */

@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /** Reads the {@code secrets} and {@code configs} keys, both of a service and at the top level. */
 final class SecretAndConfigKeys {
     static final String SECRETS = "secrets";
     static final String CONFIGS = "configs";
+    /** The keys of a declaration that provide its content. */
+    private static final List<String> SOURCES = List.of("file", "environment", "content", MureExtension.KEY);
     private static final int DEFAULT_MODE = 0444;
 
     static final KeyTable SECRET = declaration().key("driver", (value, _) -> rejectDriver(value)).key("driver_opts",
@@ -29,10 +30,18 @@ final class SecretAndConfigKeys {
             .field("target", "name")
             .fields("uid", "gid", "mode")
             .withExtension();
-    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(SecretAndConfigKeys::toLongForm),
-            file -> List.of("source " + file.get("source").text(), "target " + target(file)));
+    static final ValueSyntax SECRETS_SYNTAX = syntax("/run/secrets/");
+    static final ValueSyntax CONFIGS_SYNTAX = syntax("/");
 
     private SecretAndConfigKeys() {}
+
+    /**
+     * @param directory the base of relative targets
+     */
+    private static ValueSyntax syntax(String directory) {
+        return CommonSyntaxes.list(KEYS.withPreprocessor(SecretAndConfigKeys::toLongForm),
+                file -> List.of(target(file).startsWith("/") ? target(file) : directory + target(file)));
+    }
 
     private static KeyTable declaration() {
         return StackNamespace.declarationKeys(StackFile.getDescriptor()).fields("template_driver")
@@ -80,20 +89,21 @@ final class SecretAndConfigKeys {
                 .setName(target(value));
     }
 
+    /** Drops the source that another file gives an external object, as a file for development commonly does. */
+    static YamlValue withoutOverriddenSource(YamlValue declaration) {
+        YamlValue external = declaration.get("external");
+        return declaration.filter(value -> !external.text().equals("true") || !SOURCES.contains(value.location().key())
+                || value.location().file().equals(external.location().file()));
+    }
+
     /** Returns the secrets or configs that the stack owns. */
     static List<StackFile> ownedFiles(String section, StackNamespace namespace,
             BiFunction<String, YamlValue, ByteString> contentReader,
             ErrorCollector errors) {
         Map<String, StackFile> files = new TreeMap<>();
         namespace.document().get(section).entries().forEach((key, value) -> errors.run(() -> {
-            boolean external = StackNamespace.isExternal(value);
-            if (!external
-                    && Stream.of("file", "environment", "content", MureExtension.KEY).filter(value::has).count() != 1) {
-                throw value
-                        .error("needs exactly one of file, environment" + (section.equals(CONFIGS) ? ", content" : "")
-                                + " and external: true");
-            }
-            if (!external) {
+            if (!StackNamespace.isExternal(value)) {
+                requireOneSource(section, value);
                 StackFile.Builder file =
                         CONFIG.fill(namespace.withStackLabel(value), StackFile.newBuilder(), namespace.warnings())
                                 .setName(namespace.fullName(key, value)).setData(contentReader.apply(section, value));
@@ -115,6 +125,18 @@ final class SecretAndConfigKeys {
         return declaration.has("environment")
                 ? context.variable(declaration.get("environment").text()).isPresent()
                 : declaration.has("content");
+    }
+
+    private static void requireOneSource(String section, YamlValue declaration) {
+        List<String> files = SOURCES.stream().filter(declaration::has)
+                .map(key -> declaration.get(key).location().file()).toList();
+        if (files.size() != 1) {
+            throw declaration.error("needs exactly one of file, environment"
+                    + (section.equals(CONFIGS) ? ", content" : "") + " and external: true"
+                    + (files.stream().distinct().count() > 1
+                            ? "; to replace the declaration in an earlier file, write !override after the name"
+                            : ""));
+        }
     }
 
     static ByteString readContent(YamlValue declaration, ReadContext context) {

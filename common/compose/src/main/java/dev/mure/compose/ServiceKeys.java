@@ -70,8 +70,8 @@ final class ServiceKeys {
             .key("volumes_from", CommonSyntaxes.STRING_LIST)
             .key("tmpfs", CommonSyntaxes.STRING_LIST)
             .key("shm_size", CommonSyntaxes.SIZE)
-            .key("secrets", SecretAndConfigKeys.SYNTAX)
-            .key("configs", SecretAndConfigKeys.SYNTAX)
+            .key("secrets", SecretAndConfigKeys.SECRETS_SYNTAX)
+            .key("configs", SecretAndConfigKeys.CONFIGS_SYNTAX)
             .field("labels", CONTAINER + "labels")
             .key("label_file", CommonSyntaxes.list(CommonSyntaxes.PATH))
             .field("hostname", CONTAINER + "hostname")
@@ -128,7 +128,8 @@ final class ServiceKeys {
             .ignore("services have no such setting", "annotations", "device_cgroup_rules", "domainname",
                     "mac_address", "oom_kill_disable", "stdin_open", "uts", "volume_driver")
             .withExtension();
-    static final ValueSyntax SYNTAX = KEYS.withMerge(ServiceKeys::merge);
+    static final ValueSyntax SYNTAX =
+            KEYS.withPreprocessor((service, _) -> keepNullCommands(service)).withMerge(ServiceKeys::merge);
 
     private ServiceKeys() {}
 
@@ -143,6 +144,13 @@ final class ServiceKeys {
             case "no" -> condition.withContent("none");
             default -> condition;
         };
+    }
+
+    /** Unlike other keys without a value, these replace the value of an earlier file. */
+    private static YamlValue keepNullCommands(YamlValue service) {
+        return service.mapEntries((key, value) -> List.of("command", "entrypoint").contains(key) && !value.isPresent()
+                ? new YamlValue(value.location(), value.content(), YamlValue.MergeMode.OVERRIDE)
+                : value);
     }
 
     private static YamlValue merge(YamlValue earlier, YamlValue later) {

@@ -17,10 +17,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         this(stack, document, warnings, new ExpansionBudget());
     }
 
-    /**
-     * Returns the syntax of a top-level section of declarations. As in Docker, a declaration in a later file replaces
-     * the earlier one entirely.
-     */
+    /** Returns the syntax of a top-level section of declarations. */
     static ValueSyntax sectionSyntax(ValueSyntax keys) {
         KeyTable legacyExternal = new KeyTable().key("name", CommonSyntaxes.STRING);
         return CommonSyntaxes.mappingOf(keys.withPreprocessor((value, context) -> {
@@ -29,7 +26,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
             }
             YamlValue name = legacyExternal.read(value.get("external"), context).get("name");
             return (name.isPresent() ? value.with("name", name) : value).with("external", "true");
-        }).withMerge((_, later) -> later));
+        }));
     }
 
     /** Returns a table with the keys that all declarations share. */

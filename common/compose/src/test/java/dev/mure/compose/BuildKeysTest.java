@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -193,8 +194,9 @@ class BuildKeysTest {
     private ComposeProject load(String yaml, String... laterFiles) throws IOException {
         write("compose.yml", yaml);
         List<String> files = Stream.concat(Stream.of("compose.yml"), Stream.of(laterFiles)).toList();
-        return ComposeProject.load(new ComposeProject.Input(files, InputStream.nullInputStream(), Map.of(), directory,
-                List.of(), List.of(), true));
+        return ComposeProject.load(
+                new ComposeProject.Input(Optional.empty(), files, InputStream.nullInputStream(), Map.of(), directory,
+                        List.of(), List.of(), true));
     }
 
     private String path(String name) {

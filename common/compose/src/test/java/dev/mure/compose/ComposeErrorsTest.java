@@ -77,6 +77,10 @@ class ComposeErrorsTest {
             extends: web                           | extends: is a circular reference
             extends: {service: a, file: none.yml}  | extends.file: no such file: none.yml
             env_file: none.env                     | env_file: no such file: none.env
+            environment: A=1                       | environment: KEY=VALUE is an entry of a list: put each on a line of its own
+            environment: {<<: [A=1]}               | environment: << merges only lines of KEY: VALUE, not lists
+            volumes: {<<: [[/a], [/b]]}            | volumes: << merges only lines of KEY: VALUE, not lists
+            environment: [<<: {A: 1}]              | environment: expected - KEY=VALUE, in quotes if it has ": " in it; or KEY: VALUE and << without
             user: ${WHO:?the owner}                | user: the variable WHO needs a value (the owner)
             hostname: {{.Node.ID}}                 | hostname: a value that begins with {{ needs quotes
             labels: &a {b: *a}                     | labels: contains an alias of itself
@@ -111,6 +115,21 @@ class ComposeErrorsTest {
         assertThat(errorMessage("include: [a.yml]")).startsWith("a.yml:1: include: is a circular reference");
         assertThat(errorMessage("include: [b.yml, c.yml]")).startsWith("c.yml:2: services.web: is also in b.yml:2");
         assertThat(errorMessage("include: [latin.yml]")).endsWith("line 2 is not in UTF-8: save the file as UTF-8");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<<: *common\n      - B=2", "- B=2\n      <<: *common"})
+    void explainsAMergeKeyBesideListEntries(String lines) {
+        assertThat(errorMessage("x-common: &common [A=1]\n" + WEB + "    environment:\n      " + lines))
+                .startsWith("standard input:7: not valid YAML: << merges only lines of KEY: VALUE, not lists");
+    }
+
+    @Test
+    void suggestsOverrideForASecondSourceOfASecret() throws IOException {
+        Files.writeString(directory.resolve("a.yml"), WEB + "secrets: {key: {file: a.yml}}");
+
+        assertThat(errorMessage("include: [a.yml]\nsecrets: {key: {environment: TAG}}"))
+                .endsWith("write !override after the name");
     }
 
     @ParameterizedTest

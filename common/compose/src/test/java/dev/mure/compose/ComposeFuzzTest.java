@@ -55,10 +55,11 @@ class ComposeFuzzTest {
     @Test
     void acceptsOrRejectsMutatedEnvFiles(@TempDir Path directory) throws IOException {
         FUZZ.fuzzBytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
-                Files.readAllBytes(SampleStack.ROOT.resolve("docker/parts/app.env"))), bytes -> {
+                Files.readAllBytes(SampleStack.ROOT.resolve("compose/parts/app.env"))), bytes -> {
                     Files.write(directory.resolve("app.env"), bytes);
                     loadAndCheck(
-                            "services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
+                            "services: {a: {image: a, env_file: app.env},"
+                                    + " b: {image: b, env_file: [{path: app.env, format: raw}]}}",
                             directory);
                 });
     }

@@ -3,6 +3,7 @@ package dev.mure.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.v1.StackFile;
 import dev.mure.v1.StackSpec;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,12 +11,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ComposeProjectTest {
+    private static final String WEB = "services: {web: {image: web}}";
+
     private final Path directory;
 
     ComposeProjectTest(@TempDir Path directory) throws IOException {
@@ -73,22 +79,84 @@ class ComposeProjectTest {
                 .containsExactly("\uFEFF$B\r\n", "hunter2");
     }
 
-    @Test
-    void warnsAboutTrailingWhitespaceInAValue() throws IOException {
-        Files.writeString(directory.resolve("app/web.env"), "A=1\nB=2 ");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # given   | name: | .env                       | volume
+            shop      | store | ''                         | shop_uploads
+                      | store | ''                         | store_uploads
+                      | ''    | ''                         | app_uploads
+            shop      | store | COMPOSE_PROJECT_NAME=      | shop_uploads
+            shop      | store | COMPOSE_PROJECT_NAME=other | other_uploads
+            """)
+    void defaultsTheProjectNameToTheStacks(@Nullable String stack, String name, String dotEnv, String volume)
+            throws IOException {
+        Files.writeString(directory.resolve("app/.env"), dotEnv);
+        Files.writeString(directory.resolve("app/compose.yml"), "name: " + name + """
 
-        assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
-                .startsWith("app/web.env:2: quotes, comments and trailing spaces");
+                services: {web: {image: web}}
+                volumes: {uploads: {name: "${COMPOSE_PROJECT_NAME:-fallback}_uploads"}}
+                """);
+
+        assertThat(ComposeProject.load(new ComposeProject.Input(Optional.ofNullable(stack), List.of("app/compose.yml"),
+                InputStream.nullInputStream(), Map.of(), directory, List.of(), List.of(), true)).config())
+                .contains("name: " + volume);
     }
 
     @ParameterizedTest
-    @CsvSource({"${A}, web.env, 1", "x$A, web.env, 1", "a$$b, web.env, 1", "5$, web.env, 0",
-        "${A}, [{path: web.env}], 0", "${A}, '[{path: web.env, format: raw}]', 0"})
-    void warnsAboutAVariableThatOnlyComposeExpands(String value, String envFile, int warnings) throws IOException {
-        Files.writeString(directory.resolve("app/web.env"), "A=1\nB=" + value);
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            COMPOSE_FILE=compose.yml:dev.yml                     | -c compose.yml -c dev.yml
+            COMPOSE_FILE=my stack.yml                            | -c 'my stack.yml'
+            COMPOSE_PATH_SEPARATOR=;\\nCOMPOSE_FILE=a.yml;./b.yml | -c a.yml -c b.yml
+            """)
+    void refusesToSelectFilesByAVariable(String dotEnv, String flags) throws IOException {
+        Files.writeString(directory.resolve("app/.env"), dotEnv.translateEscapes());
 
-        assertThat(load("services: {web: {image: web, env_file: " + envFile + "}}", true).warnings()).hasSize(warnings)
-                .allMatch(line -> line.startsWith("app/web.env:2: $ is part of the value"));
+        assertThatThrownBy(() -> loadDefault(Map.of())).hasMessageEndingWith("to use its files, add " + flags);
+        assertThat(load(WEB, true).config()).contains("image: web");
+        assertThatThrownBy(() -> loadDefault(Map.of())).hasMessageEndingWith("to use its files, add " + flags);
+    }
+
+    @Test
+    void readsTheDefaultFileUnlessTheShellNamesOthers() throws IOException {
+        assertThatThrownBy(() -> loadDefault(Map.of())).hasMessageStartingWith("no compose.yml in this directory");
+        Files.writeString(directory.resolve("app/compose.yml"), WEB);
+
+        assertThat(loadDefault(Map.of("COMPOSE_FILE", "")).config()).contains("image: web");
+        assertThat(loadDefault(Map.of("COMPOSE_FILE", "./compose.yml")).config()).contains("image: web");
+        assertThatThrownBy(() -> loadDefault(Map.of("COMPOSE_FILE", "dev.yml"))).hasMessageEndingWith("-c dev.yml");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
+        "docker-compose.override.yaml"})
+    void warnsOfAnOverrideFileThatIsNotRead(String name) throws IOException {
+        Files.writeString(directory.resolve("compose.yml"), WEB);
+        assertThat(DefaultFiles.ignoredOverrideWarning(directory)).isEmpty();
+        Files.writeString(directory.resolve(name), "");
+
+        assertThat(DefaultFiles.ignoredOverrideWarning(directory))
+                .containsExactly(name + " is not read: to include it, add -c compose.yml -c " + name);
+    }
+
+    @Test
+    void leavesOutTheFilesThatOnlyInactiveServicesUse() throws IOException {
+        ComposeProject project = load("""
+                services:
+                  web: {image: web, secrets: [shared], x-mure: {endpoint: {domains: ["a.example.com:80,basic-auth=admins"]}}}
+                  debug: {image: debug, profiles: [debug], secrets: [shared, admins, key], configs: [rc]}
+                  tools: {build: {secrets: [token]}, profiles: [debug]}
+                secrets:
+                  shared: {file: compose.yml}
+                  admins: {file: compose.yml}
+                  unused: {file: compose.yml}
+                  key: {file: absent}
+                  token: {environment: ABSENT}
+                configs: {rc: {file: absent}}
+                """, true);
+
+        assertThat(project.stack("shop").getSecretsList()).map(StackFile::getName)
+                .containsExactly("shop_admins", "shop_shared", "shop_unused");
+        assertThat(project.config()).doesNotContainIgnoringCase("absent");
     }
 
     @Test
@@ -112,10 +180,16 @@ class ComposeProjectTest {
                 .isEqualTo(SampleStack.fromStdin(yaml, directory, shell).stack("shop"));
     }
 
+    private ComposeProject loadDefault(Map<String, String> shell) {
+        return ComposeProject.load(new ComposeProject.Input(Optional.empty(), List.of(), InputStream.nullInputStream(),
+                shell, directory.resolve("app"), List.of(), List.of(), true));
+    }
+
     private ComposeProject load(String yaml, boolean interpolate, String... envFiles) throws IOException {
         Files.writeString(directory.resolve("app/compose.yml"), yaml);
         return ComposeProject.load(
-                new ComposeProject.Input(List.of("app/compose.yml"), InputStream.nullInputStream(), Map.of(), directory,
+                new ComposeProject.Input(Optional.empty(), List.of("app/compose.yml"), InputStream.nullInputStream(),
+                        Map.of(), directory,
                         List.of(envFiles), List.of(), interpolate));
     }
 }

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Uses the Docker CLI as an oracle for how compose files are interpreted. Skipped unless version 23 or newer is
@@ -76,6 +78,46 @@ class DockerCliCompatibilityTest {
         assertThat(SampleStack.normalizedSpecs(sample.stack())).isEqualTo(SampleStack.normalizedSpecs(fromDocker));
         assertThat(sample.stack().toBuilder().clearServices().build())
                 .isEqualTo(fromDocker.toBuilder().clearServices().build());
+    }
+
+    /** Where Docker and Compose disagree, Mure follows Compose. The changelog's line keeps Docker's meaning. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # The first file                    | The second file                    | With Docker's meaning
+            user: a                             | env_file: app.env                  | env_file: [{path: app.env, format: raw}]
+            environment: {LEVEL: debug}         | env_file: prod.env                 | env_file: prod.env, environment: {LEVEL: !reset null}
+            secrets: [a]                        | secrets: [{source: a, target: b}]  | secrets: !override [{source: a, target: b}]
+            networks: {default: {aliases: [a]}} | networks: {default: {aliases: [b]}} | networks: {default: {aliases: !override [b]}}
+            """)
+    void differsOnPurposeInAService(String first, String second, String likeDocker, @TempDir Path scratch)
+            throws Exception {
+        String file = "{services: {web: {image: web, %s}}, secrets: {a: {external: true}}}";
+        Files.writeString(scratch.resolve("app.env"), "QUOTED=\"q\"\nCOMMENT=x # y\nDOLLAR=$TAG\n");
+        Files.writeString(scratch.resolve("prod.env"), "LEVEL=error\n");
+
+        assertDiffers(file.formatted(first), file.formatted(second), file.formatted(likeDocker), scratch);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{driver: local}", ""})
+    void differsOnPurposeInADeclaration(String later, @TempDir Path scratch) throws Exception {
+        String file = "services: {web: {image: web, volumes: ['data:/data']}}\nvolumes:\n  data: ";
+
+        assertDiffers(file + "{name: pg17, labels: {stage: dev}}", file + later, file + "!override " + later, scratch);
+    }
+
+    private static void assertDiffers(String first, String second, String likeDocker, Path scratch) throws Exception {
+        Files.writeString(scratch.resolve("first.yml"), first);
+        Files.writeString(scratch.resolve("second.yml"), second);
+        List<ServiceSpec> fromDocker = deployWithDocker(List.of("first.yml", "second.yml"), scratch, scratch);
+
+        assertThat(readWithMure(first + "\n---\n" + second, scratch)).isNotEqualTo(fromDocker);
+        assertThat(readWithMure(first + "\n---\n" + likeDocker, scratch)).isEqualTo(fromDocker);
+    }
+
+    private static List<ServiceSpec> readWithMure(String yaml, Path directory) {
+        return SampleStack
+                .normalizedSpecs(SampleStack.fromStdin(yaml, directory, SampleStack.SHELL).stack(SampleStack.STACK));
     }
 
     private static List<ServiceSpec> deployWithDocker(List<String> files, Path directory, Path scratch)

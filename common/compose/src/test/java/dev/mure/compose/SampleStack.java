@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -38,7 +39,8 @@ record SampleStack(Path root, String directoryName, String name) {
     /** Loads YAML as if it were piped to standard input. */
     static ComposeProject fromStdin(String yaml, Path directory, Map<String, String> shell) {
         return ComposeProject.load(
-                new ComposeProject.Input(List.of("-"), new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
+                new ComposeProject.Input(Optional.empty(), List.of("-"),
+                        new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
                         shell, directory, List.of(), List.of(), true));
     }
 
@@ -69,8 +71,9 @@ record SampleStack(Path root, String directoryName, String name) {
     }
 
     ComposeProject load(boolean interpolate) throws IOException {
-        return ComposeProject.load(new ComposeProject.Input(files(), InputStream.nullInputStream(), SHELL, directory(),
-                List.of(), directives("profile"), interpolate));
+        return ComposeProject.load(
+                new ComposeProject.Input(Optional.empty(), files(), InputStream.nullInputStream(), SHELL, directory(),
+                        List.of(), directives("profile"), interpolate));
     }
 
     StackSpec stack() throws IOException {

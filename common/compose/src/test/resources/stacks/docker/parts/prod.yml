@@ -25,6 +25,7 @@ volumes:
   data:
     driver: local
   cache:
+    labels: {stage: prod}
 secrets:
   password:
     external: true

@@ -1,8 +1,8 @@
 package dev.mure.it.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.internal.TestDirectory;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

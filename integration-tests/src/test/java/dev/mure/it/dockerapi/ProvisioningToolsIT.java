@@ -3,11 +3,11 @@ package dev.mure.it.dockerapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
@@ -12,6 +11,7 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package dev.mure.it.security;
 
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.Polling;
 import dev.mure.lab.SystemCommand;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.ServerCredentials;

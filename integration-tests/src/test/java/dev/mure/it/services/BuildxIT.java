@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

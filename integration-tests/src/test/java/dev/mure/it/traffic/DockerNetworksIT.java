@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.SystemCommand;
+import dev.mure.testing.ThirdPartyTools;
 import dev.mure.v1.NodeView;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.mure.it.volumes;
 
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.SystemCommand;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

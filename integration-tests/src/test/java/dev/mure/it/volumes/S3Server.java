@@ -1,9 +1,9 @@
 package dev.mure.it.volumes;
 
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.testing.ThirdPartyTools;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.MureCli;
+import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

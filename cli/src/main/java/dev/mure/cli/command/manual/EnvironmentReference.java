@@ -25,6 +25,8 @@ final class EnvironmentReference {
                     new Entry("DOCKER_CONFIG",
                             "Directory of the registry credentials that --with-registry-auth sends. Default: ~/.docker."),
                     new Entry("TMPDIR", "Directory that holds an image while it is pushed. Default: /var/tmp."),
+                    new Entry("COMPOSE_FILE", "If it names other files than the default one, -c is required."),
+                    new Entry("COMPOSE_PROJECT_NAME", "A variable for compose files. Default: the stack's name."),
                     new Entry("COMPOSE_PROFILES", "Comma-separated compose profiles, used if no --profile is given.")),
             new Glossary("Managers and agents", "Variable",
                     new Entry("MURE_DATA_DIR",

@@ -117,15 +117,16 @@ public final class StackCommands implements CommandGroup {
 
         @Override
         public CommandSpec spec() {
-            return ComposeFlags.declare(FlagSpecs.command("[OPTIONS]",
-                    "Validate compose files and print them merged and interpolated. Needs no cluster."))
+            return ComposeFlags.declare(FlagSpecs.command("[OPTIONS] [STACK]",
+                    "Validate compose files and print them merged and interpolated. Needs no cluster.", "",
+                    "STACK is the default of COMPOSE_PROJECT_NAME, as in a deployment. Without it, that is the"
+                            + " name in the files, or else that of their directory."))
                     .flag("--skip-interpolation", "Do not interpolate variables.")
                     .build();
         }
 
         @Override
         public ExitCode run(Invocation invocation) {
-            invocation.flags().requireNoArguments();
             String merged = ComposeFlags.read(invocation, !invocation.flags().isSet("--skip-interpolation"),
                     project -> {
                         project.check();

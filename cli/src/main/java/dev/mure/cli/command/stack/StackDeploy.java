@@ -50,8 +50,7 @@ final class StackDeploy implements Command {
     private record Application(ComposeProject project, StackSpec stack, List<ImageBuild> builds) {
 
         static Application of(ComposeProject project, Flags flags) {
-            String name = project.name().filter(_ -> flags.arguments().isEmpty())
-                    .orElseGet(() -> flags.onlyArgument("STACK"));
+            String name = project.name().orElseGet(() -> flags.onlyArgument("STACK"));
             if (!flags.isSet(BUILD)) {
                 return new Application(project, project.stack(name), List.of());
             }
@@ -107,6 +106,7 @@ final class StackDeploy implements Command {
                         ? withLogins(application.stack(), invocation)
                         : application.stack())
                 .addAllInactiveServices(application.project().inactiveServices(application.stack().getName()))
+                .addAllEnvFileLines(application.project().envFileLines(application.stack().getName()))
                 .setPrune(flags.isSet("--prune"))
                 .setImageChoice(choice)
                 .setMessage(message);

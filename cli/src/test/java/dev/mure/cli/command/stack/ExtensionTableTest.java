@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -275,7 +276,8 @@ class ExtensionTableTest {
 
     private StackSpec read(String yaml) {
         return ComposeProject.load(
-                new ComposeProject.Input(List.of("-"), new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
+                new ComposeProject.Input(Optional.empty(), List.of("-"),
+                        new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
                         Map.of("PORT", "8080"), directory, List.of(), List.of(), true),
                 ExtensionTable.flagKeys(ENVIRONMENT)).stack("shop");
     }

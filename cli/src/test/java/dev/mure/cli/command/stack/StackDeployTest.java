@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -232,15 +233,32 @@ class StackDeployTest extends TestWithManager {
                 .contains("compose.yml:1: services.web.healthcheck.test: the shell runs only");
     }
 
-    @ParameterizedTest
-    @CsvSource({"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
-        "docker-compose.override.yaml"})
-    void warnsOfAnOverrideFileThatIsNotRead(String name) throws IOException {
-        assertThat(ComposeFlags.ignoredOverrideWarning(directory, "compose.yml")).isEmpty();
-        Files.writeString(directory.resolve(name), "");
+    @Test
+    void requiresTheFilesOfComposeFileAsFlags() {
+        CliRun run = CliRun.typing("", Map.of("COMPOSE_FILE", "compose.yml:dev.yml"), "stack", "deploy", "shop");
 
-        assertThat(ComposeFlags.ignoredOverrideWarning(directory, "compose.yml"))
-                .containsExactly(name + " is not read: to include it, add -c compose.yml -c " + name);
+        assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run.err()).contains("to use its files, add -c compose.yml -c dev.yml");
+    }
+
+    @Test
+    void sendsTheLinesOfEnvFilesThatDockerReadsDifferently() throws IOException {
+        stubDeploy();
+        Files.writeString(directory.resolve("web.env"), "A=1\nB='2'");
+        Files.writeString(Path.of(file), "services: {web: {image: web, env_file: web.env}}");
+
+        mure("stack", "deploy", "--detach", "-c", file, "shop");
+
+        assertThat(DeployStackRequest.parseFrom(manager.bodies("DeployStack").getFirst()).getEnvFileLinesList())
+                .map(line -> line.getService() + ' ' + line.getText()).containsExactly("shop_web B='2'");
+    }
+
+    @Test
+    void usesTheGivenNameAsTheProjectName() throws IOException {
+        Files.writeString(Path.of(file), "name: shop\nservices: {web: {image: '${COMPOSE_PROJECT_NAME:?}'}}");
+
+        assertThat(mure("stack", "config", "-c", file).out()).contains("image: shop");
+        assertThat(mure("stack", "config", "-c", file, "staging").out()).contains("image: staging");
     }
 
     @Test
@@ -359,7 +377,7 @@ class StackDeployTest extends TestWithManager {
                 services:
                   web:
                     image: db
-                    command: mysqld --password "hunter$Tr0ub4dor
+                    command: mysqld --password "hunter-$Tr0ub4dor
                 """);
 
         assertThat(mure("stack", "deploy", "-c", file, "shop").err()).doesNotContain("Tr0ub4dor")

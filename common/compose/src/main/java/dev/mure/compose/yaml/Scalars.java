@@ -5,14 +5,19 @@ import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.InvalidTextException;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Parses the scalars of compose files, quoted or not: booleans, numbers, sizes, durations and enum values. */
 public final class Scalars {
     private static final int MAX_LENGTH = 64;
     private static final String SIZE_UNITS = "KMGT";
+    private static final Pattern WITH_RADIX = Pattern.compile("0([xob])(\\p{XDigit}+)");
+    private static final Pattern DAYS_OR_WEEKS = Pattern.compile("([0-9.]+)([dw])");
 
     private Scalars() {}
 
@@ -25,17 +30,31 @@ public final class Scalars {
     }
 
     public static int parseUnsignedInt(YamlValue value) {
-        return parse(value, "a whole number, 0 or more",
-                Integer::parseUnsignedInt);
+        return parse(value, "a whole number, 0 or more", text -> Integer.parseUnsignedInt(toDecimal(text)));
     }
 
     public static long parseLong(YamlValue value) {
-        return parse(value, "a whole number", Long::parseLong);
+        return parse(value, "a whole number", text -> Long.parseLong(toDecimal(text)));
+    }
+
+    /** Converts YAML's other notations of a whole number: {@code 0x1f}, {@code 0o17} and {@code 0b11}. */
+    private static String toDecimal(String text) {
+        Matcher number = WITH_RADIX.matcher(text);
+        if (!number.matches()) {
+            return text;
+        }
+        int radix = switch (number.group(1)) {
+            case "x" -> 16;
+            case "o" -> 8;
+            default -> 2;
+        };
+        return Long.toString(Long.parseLong(number.group(2), radix));
     }
 
     /** Parses a size in bytes; −1 means unlimited. */
     public static long size(YamlValue value) {
-        return parse(value, ByteSize.EXPECTED, text -> text.equals("-1") ? -1 : ByteSize.parse(text.replace(" ", "")));
+        return parse(value, ByteSize.EXPECTED,
+                text -> text.equals("-1") ? -1 : ByteSize.parse(toDecimal(text.replace(" ", ""))));
     }
 
     /** Formats a size in the largest unit that represents it exactly. */
@@ -47,7 +66,13 @@ public final class Scalars {
     /** Parses a duration; a number without a unit is in seconds. */
     public static Duration parseDuration(YamlValue value) {
         return parse(value, GoDuration.EXPECTED,
-                text -> ProtoTime.toProto(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
+                text -> ProtoTime.toProto(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : toHours(text))));
+    }
+
+    /** Converts days and weeks, which Compose adds to Go's units. */
+    private static String toHours(String duration) {
+        return DAYS_OR_WEEKS.matcher(duration).replaceAll(match -> new BigDecimal(match.group(1))
+                .multiply(BigDecimal.valueOf(match.group(2).equals("d") ? 24 : 7 * 24)).toPlainString() + 'h');
     }
 
     /**

@@ -32,6 +32,9 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 public final class YamlReader {
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
     private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\xA0");
+    private static final Pattern MERGE_BESIDE_ENTRY = Pattern.compile("( *+)(?:<<:.*+\\n\\1- |- .*+\\n\\1<<:)");
+    private static final String MERGED_LIST = "<< merges only lines of KEY: VALUE, not lists:"
+            + " write the anchor and the entries beside << in that form, without dashes";
 
     private final ExpansionBudget budget;
 
@@ -56,7 +59,9 @@ public final class YamlReader {
                     node -> documents
                             .add(new YamlReader(budget).toValue(node, start.atLine(line(node.getStartMark())), 0)));
         } catch (MarkedYamlEngineException e) {
-            throw findPasteArtifact(start, text, line(e.getProblemMark())).orElseGet(() -> syntaxError(start, e));
+            throw findPasteArtifact(start, text, line(e.getProblemMark()))
+                    .or(() -> findMergeInList(start, text, line(e.getProblemMark())))
+                    .orElseGet(() -> syntaxError(start, e));
         } catch (ReaderException e) {
             int line = (int) text.substring(0, text.indexOf(e.getCodePoint()) + 1).lines().count();
             throw start.atLine(line)
@@ -81,6 +86,15 @@ public final class YamlReader {
             }
         }
         return Optional.empty();
+    }
+
+    /** Looks for a {@code <<} and a list entry as siblings, of which the later is in the line where parsing failed. */
+    private static Optional<ComposeException> findMergeInList(SourceLocation file, String text, int lastLine) {
+        List<String> lines = text.lines().limit(lastLine).filter(line -> !line.matches("\\s*(#.*)?")).toList();
+        String pair = String.join("\n", lines.subList(Math.max(0, lines.size() - 2), lines.size()));
+        return MERGE_BESIDE_ENTRY.matcher(pair).lookingAt()
+                ? Optional.of(file.atLine(lastLine).error("not valid YAML: " + MERGED_LIST))
+                : Optional.empty();
     }
 
     private static ComposeException syntaxError(SourceLocation file, MarkedYamlEngineException e) {
@@ -139,7 +153,12 @@ public final class YamlReader {
             budget.charge(location, 0, key.getValue().length());
             if (key.isPlain() && key.getValue().equals("<<")) {
                 YamlValue mergeSources = toValue(entry.getValueNode(), location.atLine(line), depth);
-                merged.addAll(mergeSources.isList() ? mergeSources.items() : List.of(mergeSources));
+                for (YamlValue source : mergeSources.isList() ? mergeSources.items() : List.of(mergeSources)) {
+                    if (source.isPresent() && !source.isMapping()) {
+                        throw location.atLine(line).error(MERGED_LIST);
+                    }
+                    merged.add(source);
+                }
                 continue;
             }
             YamlValue value = toValue(entry.getValueNode(), location.child(key.getValue(), line), depth);

@@ -132,7 +132,8 @@ public final class RestrictedDeployment {
     private DeployStackRequest allowedRequest(DeployPolicy policy, ClusterState visible) throws RejectedException {
         StackSpec spec = request.getStack();
         Stack stack = policy.requireAvailable(spec.getName());
-        AllowedFields.requireOnly("", request, "request", "stack", "image_choice", "inactive_services", "message");
+        AllowedFields.requireOnly("", request, "request", "stack", "image_choice", "inactive_services", "message",
+                "env_file_lines");
         AllowedFields.requireOnly("", spec, "name", "networks", "secrets", "configs", "services", "volumes");
         DeployStack.checkStructure(spec);
         for (StackNetwork network : spec.getNetworksList()) {

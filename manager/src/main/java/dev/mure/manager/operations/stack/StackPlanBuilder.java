@@ -143,6 +143,7 @@ final class StackPlanBuilder {
         for (StackStep draft : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
             try {
                 planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive));
+                RawVariables.requireKept(transaction.state(), draft, request.getEnvFileLinesList());
             } catch (RejectedException rejection) {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
             }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
+import dev.mure.compose.ComposeProject;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -18,16 +19,22 @@ import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeCopy;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -80,9 +87,19 @@ class EmptyStartsTest {
     }
 
     private void deploy() throws RejectedException {
-        request(new DeployStack(DeployStackRequest.newBuilder().setStack(shop.stackSpec()).build(), Map.of(),
+        deploy(shop.stackSpec());
+    }
+
+    private void deployFile(String yaml, Map<String, String> shell, Path directory) throws RejectedException {
+        deploy(ComposeProject.load(new ComposeProject.Input(Optional.of("shop"), List.of("-"),
+                new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)), shell, directory, List.of(), List.of(),
+                true)).stack("shop"));
+    }
+
+    private void deploy(StackSpec stack) throws RejectedException {
+        request(new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(),
                 shop::nextId, ""),
-                new EmptyStarts(shop.stackSpec().getServicesList().stream().map(StackService::getSpec).toList(), true));
+                new EmptyStarts(stack.getServicesList().stream().map(StackService::getSpec).toList(), true));
     }
 
     private void update(ServiceSpec.Builder spec) throws RejectedException {
@@ -129,6 +146,27 @@ class EmptyStartsTest {
             deploy();
             assertThat(shop.spec("db").getTask().getContainer().getMounts(0).getSource()).isEqualTo(volume);
         }
+    }
+
+    /** The stack was deployed with the meaning that the changelog's line keeps. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            pg17                               | !override | ''  | pg17      | shop_data
+            ${COMPOSE_PROJECT_NAME:-app}_data  | ''        | app | shop_data | app_data
+            """)
+    void aNameInComposesReadingReplacesNoData(String name, String tag, String project, String volume,
+            String deployed, @TempDir Path directory) throws RejectedException {
+        String files = """
+                services: {db: {image: db:1, volumes: ["data:/data"], deploy: {placement: {constraints: [node.id==n1]}}}}
+                volumes: {data: {name: "%s"}}
+                ---
+                volumes: {data: %s {labels: {stage: prod}}}
+                """;
+        deployFile(files.formatted(name, tag), Map.of("COMPOSE_PROJECT_NAME", project), directory);
+        has("n1", deployed, false);
+
+        assertRefused(() -> deployFile(files.formatted(name, ""), Map.of(), directory),
+                "new, empty volume " + volume + " at /data in place of " + deployed + ", which has data on n1");
     }
 
     @Test

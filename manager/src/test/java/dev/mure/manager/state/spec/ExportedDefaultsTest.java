@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,7 +76,7 @@ class ExportedDefaultsTest {
                   key:
                     external: true
                 """;
-        StackSpec.Builder stack = ComposeProject.load(new ComposeProject.Input(List.of("-"),
+        StackSpec.Builder stack = ComposeProject.load(new ComposeProject.Input(Optional.empty(), List.of("-"),
                 new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)), Map.of(), directory, List.of(),
                 List.of(), true))
                 .stack("shop").toBuilder();

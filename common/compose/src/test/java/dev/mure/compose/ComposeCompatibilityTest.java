@@ -42,7 +42,7 @@ class ComposeCompatibilityTest {
     private static final Path MANUAL = Path.of("../../docs/reference/details/compose-keys.md");
     private static final Map<String, String> SHELL = Map.of("TAG", "1.2", "HOME", "/home/ada");
     /** The other lists are sets. */
-    private static final Set<String> ORDERED_LISTS = Set.of("command", "args", "test");
+    private static final Set<String> ORDERED_LISTS = Set.of("command", "args", "test", "pre_stop");
 
     private final Path directory;
     private final Path scratch;

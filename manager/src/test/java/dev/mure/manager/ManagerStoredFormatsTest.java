@@ -606,6 +606,15 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsTheRestartOfASlot() throws Exception {
+        try (InputStream task = resource("restart-requested.task");
+                InputStream log = resource("restart-slot.mutation")) {
+            assertThat(Task.parseFrom(task).getRestartRequested()).isTrue();
+            assertThat(Mutation.parseFrom(log).getRestartSlot()).isEqualTo("t1");
+        }
+    }
+
+    @Test
     void readsAFallbackAndAPendingReason() throws Exception {
         try (InputStream slot = resource("fallback.slot"); InputStream pending = resource("coded.pending")) {
             assertThat(SlotProgress.parseFrom(slot).getFallbackRevision()).isEqualTo(2);

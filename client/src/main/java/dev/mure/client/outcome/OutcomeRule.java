@@ -106,6 +106,9 @@ public final class OutcomeRule {
         if (!service.getTimeoutError().isEmpty()) {
             return outcome(Result.JOB_FAILED, "job failed: " + service.getTimeoutError());
         }
+        if (progress.getSingleSlot() && progress.getTasksCount() == 0) {
+            return outcome(Result.REPLACED, "restart replaced: the service was scaled down in the meantime");
+        }
         // A rollback does not replace the update: it is its outcome.
         if (goal.getRevision() != 0 && goal.getRevision() != service.getRevision()
                 && !CurrentRollout.isRollback(service)) {

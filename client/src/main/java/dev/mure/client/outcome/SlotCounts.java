@@ -23,6 +23,9 @@ public final class SlotCounts {
      * progress until the node returns, which may take indefinitely.
      */
     public static int slotCount(ServiceProgress progress) {
+        if (progress.getSingleSlot()) {
+            return 1;
+        }
         ServiceSpec spec = progress.getService().getSpec();
         if (!isGlobal(progress)) {
             return spec.hasReplicatedJob()
@@ -43,7 +46,7 @@ public final class SlotCounts {
         }
         int running = 0;
         for (TaskView view : progress.getTasksList()) {
-            if (isRunning(view)) {
+            if (isRunning(view) && !(progress.getSingleSlot() && view.getTask().getRestartRequested())) {
                 running++;
             }
         }

@@ -32,7 +32,8 @@ public final class SpecTemplates {
                 container.getMountsList().stream().flatMap(SpecTemplates::values)).flatMap(Function.identity());
     }
 
-    private static Stream<String> values(Mount mount) {
+    /** Returns every value of a mount that may hold a template. */
+    public static Stream<String> values(Mount mount) {
         VolumeOptions options = mount.getVolumeOptions();
         return Stream.concat(Stream.of(mount.getSource(), mount.getTarget()),
                 Stream.concat(options.getLabelsList().stream(), options.getDriverConfig().getOptionsList().stream())

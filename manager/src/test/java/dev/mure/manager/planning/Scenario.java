@@ -29,6 +29,7 @@ import dev.mure.v1.HostCondition;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Job;
 import dev.mure.v1.Label;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
@@ -63,7 +64,7 @@ import java.util.stream.Stream;
  *
  * <p>Tasks with an image named {@code bad…} cannot be prepared, with {@code crash…} fail at startup, and with
  * {@code hang…} stay STARTING forever; all others run. Once started, a task with {@code …busy…} stops only when the
- * test reports that.
+ * test reports that. One with {@code away…} waits for its registry until the test reports it as prepared.
  */
 public final class Scenario {
 
@@ -167,6 +168,15 @@ public final class Scenario {
 
     public Scenario scale(int replicas) {
         return service(service -> service.setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas)));
+    }
+
+    /** Gives each slot of the service a volume of its own. */
+    public Scenario volumePerSlot(String target) {
+        return update(spec -> {
+            spec.getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("data{{.Task.Slot}}")
+                    .setTarget(target);
+            return spec;
+        });
     }
 
     public Scenario remove() {

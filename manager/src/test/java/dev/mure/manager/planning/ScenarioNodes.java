@@ -107,7 +107,8 @@ final class ScenarioNodes {
         }
         for (Task task : leader.state().tasks()) {
             nextState(task).filter(observed -> isConnected(task))
-                    .ifPresent(observed -> reports.add(observation(task, observed, status -> status)));
+                    .ifPresent(observed -> reports.add(observation(task, observed,
+                            status -> status.setRegistryTrouble(observed == TaskState.TASK_STATE_PREPARING))));
             if (RoleQueries.isUnanswered(state, task) && isConnected(task)) {
                 reports.add(
                         containerReport(task,
@@ -142,6 +143,9 @@ final class ScenarioNodes {
             boolean isBusy = image.contains("busy") && TaskStates.isBefore(TaskState.TASK_STATE_READY, observed);
             return isBusy ? Optional.empty() : Optional.of(TaskState.TASK_STATE_SHUTDOWN);
         } else if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
+            if (image.startsWith("away")) {
+                return Optional.of(TaskState.TASK_STATE_PREPARING).filter(waiting -> waiting != observed);
+            }
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
         } else if (observed == TaskState.TASK_STATE_READY
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING

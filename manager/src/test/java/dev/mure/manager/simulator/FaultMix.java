@@ -1,6 +1,8 @@
 package dev.mure.manager.simulator;
 
+import java.util.HashSet;
 import java.util.Random;
+import java.util.Set;
 
 /**
  * Fault probabilities and delays of a simulation. Each history draws its own mix, and the faults stop towards its end.
@@ -16,6 +18,7 @@ final class FaultMix {
     private final int crashPercent;
     private final int engineFailurePercent;
     private final int slowness;
+    private final Set<String> unreachableImages = new HashSet<>();
     private boolean stopped;
     private int maxSlowStops;
     private int slowStops;
@@ -65,6 +68,19 @@ final class FaultMix {
     /** True if creating a container fails for a reason unrelated to its image or spec. */
     boolean engineFails() {
         return !stopped && random.nextInt(100) < engineFailurePercent;
+    }
+
+    /** Makes the pulls of an image wait until {@link #restoreRegistry}. */
+    void takeRegistryAway(String image) {
+        unreachableImages.add(image);
+    }
+
+    void restoreRegistry() {
+        unreachableImages.clear();
+    }
+
+    boolean isRegistryAway(String image) {
+        return unreachableImages.contains(image);
     }
 
     long prepareTime() {

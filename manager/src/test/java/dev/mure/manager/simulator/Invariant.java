@@ -3,6 +3,7 @@ package dev.mure.manager.simulator;
 import static dev.mure.manager.simulator.SimulationKind.ARRIVALS;
 import static dev.mure.manager.simulator.SimulationKind.BINDS;
 import static dev.mure.manager.simulator.SimulationKind.HISTORIES;
+import static dev.mure.manager.simulator.SimulationKind.MEMBERS;
 import static dev.mure.manager.simulator.SimulationKind.MOVES;
 import static dev.mure.manager.simulator.SimulationKind.PRIMARIES;
 import static dev.mure.manager.simulator.SimulationKind.PROVISIONAL;
@@ -107,6 +108,10 @@ enum Invariant {
 
     PRIMARY_LAST(PRIMARIES),
     KEPT_TASK_COUNTS(PRIMARIES),
+
+    MEMBERS_LEAVE_FROM_THE_TOP(MEMBERS),
+    SLOT_RESTARTS_ONCE(MEMBERS),
+    REGISTRY_EMPTIES_NO_SLOT(MEMBERS),
 
     PLANNER_RECOVERS(SKIPPED);
 

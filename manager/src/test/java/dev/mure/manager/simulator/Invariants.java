@@ -253,14 +253,15 @@ final class Invariants {
         ObservedRelease current = new ObservedRelease(after, service);
         boolean wasWaiting = !TaskStates.hasStarted(task)
                 && after.task(old.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
-        if (hasFailedUnprepared(after, task) && current.isUpToDate(task) && !redundant
-                && !ObservedTasks.mustLeaveNode(after, old)) {
+        if ((hasFailedUnprepared(after, task) || awaitsRegistryAlone(after, task)) && current.isUpToDate(task)
+                && !redundant
+                && !ObservedTasks.mustBeReplaced(after, old)) {
             Invariant.STOP_HAS_REASON.check(remaining.stream().anyMatch(other -> !current.isUpToDate(other)),
                     "a failed task is cancelled without a fallback", task);
         } else if (wasWaiting && !redundant) {
             // It served nothing, so its successor need not be prepared.
             Invariant.STOP_HAS_REASON.check(!remaining.isEmpty(), "a cancelled task has no successor", task);
-            Invariant.STOP_HAS_REASON.check(!current.isUpToDate(task) || ObservedTasks.mustLeaveNode(after, old),
+            Invariant.STOP_HAS_REASON.check(!current.isUpToDate(task) || ObservedTasks.mustBeReplaced(after, old),
                     "a waiting task is cancelled", task);
         } else if (!redundant) {
             boolean prepared =
@@ -268,7 +269,7 @@ final class Invariants {
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
             Invariant.SUCCESSOR_PREPARED.check(prepared, "a task stops too early", task, remaining);
             // Evaluates the old task, because a task counts as unsupported by an older agent only while it is desired.
-            boolean evicted = ObservedTasks.mustLeaveNode(after, old);
+            boolean evicted = ObservedTasks.mustBeReplaced(after, old);
             boolean replaced = !current.isUpToDate(task) && remaining.stream()
                     .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
             Invariant.STOP_HAS_REASON.check(evicted || replaced, "a task is neither evicted nor replaced", task);
@@ -289,6 +290,12 @@ final class Invariants {
         return TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
                 && state.rollout(task.getServiceId()).stream().flatMap(rollout -> rollout.getSlotsList().stream())
                         .anyMatch(slot -> slot.getFailedTaskId().equals(task.getId()));
+    }
+
+    /** True if the task waits for its registry while nothing runs in its slot, which then falls back. */
+    private static boolean awaitsRegistryAlone(ClusterState state, Task task) {
+        return task.getStatus().getRegistryTrouble() && slotOf(state, task).tasks().stream()
+                .noneMatch(other -> ObservedTasks.isRunning(state, other));
     }
 
     private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {

@@ -84,8 +84,13 @@ final class ObservedTasks {
                         .of(spec(state, task).toBuilder().clearPlacement().build()).level()).isPresent();
     }
 
+    /** True if the task is to be replaced with the same spec: at a user's request, or because of its node. */
+    static boolean mustBeReplaced(ClusterState state, Task task) {
+        return (task.getRestartRequested() && !TaskStates.isTerminal(task)) || mustLeaveNode(state, task);
+    }
+
     /** True if the task's node is drained, is too old for it, or no longer meets its constraints. */
-    static boolean mustLeaveNode(ClusterState state, Task task) {
+    private static boolean mustLeaveNode(ClusterState state, Task task) {
         Node node = state.node(task.getNodeId()).orElse(null);
         if (node == null || TaskStates.isTerminal(task)) {
             return false;

@@ -189,7 +189,7 @@ final class Quiescence {
         boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
         // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
         boolean evictionDue =
-                service.hasReplicated() && desired.stream().anyMatch(task -> ObservedTasks.mustLeaveNode(state, task));
+                service.hasReplicated() && desired.stream().anyMatch(task -> ObservedTasks.mustBeReplaced(state, task));
         // A slot that retains its old task for a share stage stays as it is, even on a drained node.
         boolean retainsOldTask = desired.size() == 2 && state.rollout(service.getId())
                 .filter(rollout -> ObservedRollouts.hasSharesAhead(rollout)).isPresent();

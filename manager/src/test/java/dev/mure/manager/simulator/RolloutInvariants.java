@@ -363,7 +363,7 @@ final class RolloutInvariants {
                 current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
             Invariant.START_FIRST.check(
-                    ObservedTasks.mustLeaveNode(after, other) || ObservedTasks.mustLeaveNode(before, other),
+                    ObservedTasks.mustBeReplaced(after, other) || ObservedTasks.mustBeReplaced(before, other),
                     "tasks overlap without an update or eviction", task, other);
             Invariant.START_FIRST.check(service.getUpdate().getOrder() != UpdateConfig.Order.STOP_FIRST,
                     "an eviction ignores stop-first", task);

@@ -373,6 +373,7 @@ final class SimulatedAgent {
         if (container.shouldStop()) {
             stop(container);
         } else if (container.state == TaskState.TASK_STATE_ACCEPTED) {
+            container.registryUnavailable = simulation.faults().isRegistryAway(container.imageReference());
             transition(container, TaskState.TASK_STATE_PREPARING);
             prepare(container);
         } else if (container.state == TaskState.TASK_STATE_READY && container.shouldRun()
@@ -393,7 +394,10 @@ final class SimulatedAgent {
         SimulatedVersions.checkAgent(description, container);
         container.interrupted = false;
         schedule(container, simulation.faults().prepareTime(), () -> {
-            if (container.image == SimulatedImage.MISSING) {
+            container.registryUnavailable = simulation.faults().isRegistryAway(container.imageReference());
+            if (container.registryUnavailable) {
+                schedule(container, 5_000, () -> prepare(container));
+            } else if (container.image == SimulatedImage.MISSING) {
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE);
             } else if (container.spec.getContainer().getMountsList().stream()
                     .anyMatch(mount -> missingPaths.contains(mount.getSource()))) {

@@ -3,6 +3,7 @@ package dev.mure.manager.simulator;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RollbackTargets;
@@ -10,6 +11,7 @@ import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -134,10 +136,22 @@ final class SimulatedClient {
                     : List.of(put(service.toBuilder().setReplicated(randomReplicas())));
         } else if (roll < 82) {
             return service.hasJob() ? List.of() : List.of(put(withRandomPolicies(service.toBuilder())));
+        } else if (roll < 88 && service.hasReplicated() && !service.hasJob()) {
+            return restartSlot(state, service, nowMillis);
         } else if (roll < 97) {
             return setAvailability(state);
         }
         return random.nextInt(2) == 0 ? List.of(put(service.toBuilder().setRemoved(true))) : List.of();
+    }
+
+    private List<Mutation> restartSlot(ClusterState state, Service service, long nowMillis) {
+        String slot = service.getName() + "." + (1 + random.nextInt(service.getReplicated().getReplicas() + 1));
+        try {
+            return new RestartSlot(slot, ids).decide(state, nowMillis).mutations();
+        } catch (RejectedException e) {
+            simulation.trace().log(() -> "rejected: " + e.getMessage());
+            return List.of();
+        }
     }
 
     // ---- services

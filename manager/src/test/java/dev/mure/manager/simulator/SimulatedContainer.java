@@ -16,7 +16,7 @@ final class SimulatedContainer {
     final TaskSpec spec;
     final SimulatedImage image;
     FailureKind failure = FailureKind.FAILURE_KIND_NONE;
-    /** True if the failure was caused only by an unavailable registry. */
+    /** True if the task waits for an unavailable registry, or has failed only because of one. */
     boolean registryUnavailable;
     TaskState state = TaskState.TASK_STATE_ACCEPTED;
     ProvisionalHealth health = ProvisionalHealth.NOT_PROVISIONAL;

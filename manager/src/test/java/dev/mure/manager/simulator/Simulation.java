@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.dispatcher.SessionWakeUpInvariant;
+import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
@@ -25,6 +26,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -187,20 +189,40 @@ final class Simulation {
         });
     }
 
+    /** Submits a user's request, which changes nothing if it is rejected or there is no leader. */
+    <R> void requestIfAccepted(Decision<R> decision) {
+        withLeader(current -> current.decideForUser((state, now) -> {
+            try {
+                return decision.decide(state, now).mutations();
+            } catch (RejectedException e) {
+                trace.log(() -> "rejected: " + e.getMessage());
+                return List.of();
+            }
+        }));
+    }
+
+    void updateIfAccepted(String name, Consumer<ServiceSpec.Builder> change) {
+        requestIfAccepted(update(name, change));
+    }
+
     /** Writes the whole spec, as a controller does. An identical spec resumes the rollout. */
     void updateImage(String serviceId, String image) {
         updateTask(serviceId, task -> task.getContainerBuilder().setImage(image));
     }
 
     void updateTask(String serviceId, Consumer<TaskSpec.Builder> change) {
-        request((state, now) -> {
-            Service service = state.service(serviceId).orElseThrow();
+        request(update(serviceId, spec -> change.accept(spec.getTaskBuilder())));
+    }
+
+    private static Decision<UpdateServiceResponse> update(String reference, Consumer<ServiceSpec.Builder> change) {
+        return (state, now) -> {
+            Service service = ObjectLookup.service(state, reference);
             ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
-            change.accept(spec.getTaskBuilder());
-            return new UpdateService(UpdateServiceRequest.newBuilder().setService(serviceId)
+            change.accept(spec);
+            return new UpdateService(UpdateServiceRequest.newBuilder().setService(service.getId())
                     .setSpecVersion(service.getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE)
                     .decide(state, now);
-        });
+        };
     }
 
     void rollBack(String serviceId) {

@@ -1,29 +1,22 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.api.control.node.UpdateNode;
-import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.operations.service.RollbackService;
-import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.SurveyedPaths;
-import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.RollbackServiceRequest;
-import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateNodeRequest;
-import dev.mure.v1.UpdateServiceRequest;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -67,22 +60,26 @@ class WriterSimulationTest {
         }
 
         private void act(String name, SimulatedAgent agent, int step) {
-            switch (simulation.random().nextInt(12)) {
-                case 0, 1 -> update(name, spec -> spec.getTaskBuilder().getContainerBuilder()
+            switch (simulation.random().nextInt(13)) {
+                case 0, 1 -> simulation.updateIfAccepted(name, spec -> spec.getTaskBuilder().getContainerBuilder()
                         .setImage(SimulatedImage.random(simulation.random()).tagged(step)));
                 case 2, 3 ->
-                        update(name, spec -> spec.getReplicatedBuilder().setReplicas(simulation.random().nextInt(4)));
-                case 4 -> request(new RollbackService(RollbackServiceRequest.newBuilder().setService(name).build()));
+                        simulation.updateIfAccepted(name,
+                                spec -> spec.getReplicatedBuilder().setReplicas(simulation.random().nextInt(4)));
+                case 4 -> simulation.requestIfAccepted(
+                        new RollbackService(RollbackServiceRequest.newBuilder().setService(name).build()));
                 case 5 -> {
-                    request(new RemoveService(name));
+                    simulation.requestIfAccepted(new RemoveService(name));
                     create(name);
                 }
                 case 6, 7, 8 -> agent.injectFault();
                 case 9 -> simulation.changeLeader();
-                default -> request(new UpdateNode(UpdateNodeRequest.newBuilder().setNode(agent.nodeId())
-                        .setAvailability(pick(List.of(Node.Availability.ACTIVE, Node.Availability.ACTIVE,
-                                Node.Availability.DRAIN)))
-                        .build()));
+                case 10 -> simulation.requestIfAccepted(new RestartSlot(name + ".1", simulation.ids()));
+                default -> simulation
+                        .requestIfAccepted(new UpdateNode(UpdateNodeRequest.newBuilder().setNode(agent.nodeId())
+                                .setAvailability(pick(List.of(Node.Availability.ACTIVE, Node.Availability.ACTIVE,
+                                        Node.Availability.DRAIN)))
+                                .build()));
             }
         }
 
@@ -97,31 +94,9 @@ class WriterSimulationTest {
                     .setTarget("/data");
             List<PathCopy> copies = simulation.agents().stream().map(agent -> PathCopy.newBuilder().setPath(SHARED_PATH)
                     .setNodeId(agent.nodeId()).setKind(PathCopy.Kind.CONTENT).setShared(true).build()).toList();
-            request(new SurveyedPaths(List.of(spec.build()), copies)
+            simulation.requestIfAccepted(new SurveyedPaths(List.of(spec.build()), copies)
                     .inService(new CreateService(simulation.ids().next(),
                             spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE)));
-        }
-
-        private void update(String name, Consumer<ServiceSpec.Builder> change) {
-            request((state, now) -> {
-                Service service = ObjectLookup.service(state, name);
-                ServiceSpec.Builder spec = new ServiceViews(state).spec(service).toBuilder();
-                change.accept(spec);
-                return new UpdateService(UpdateServiceRequest.newBuilder().setService(service.getId())
-                        .setSpecVersion(service.getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE)
-                        .decide(state, now);
-            });
-        }
-
-        private <R> void request(Decision<R> decision) {
-            simulation.withLeader(leader -> leader.decideForUser((state, now) -> {
-                try {
-                    return decision.decide(state, now).mutations();
-                } catch (RejectedException e) {
-                    simulation.trace().log(() -> "rejected: " + e.getMessage());
-                    return List.of();
-                }
-            }));
         }
 
         private <T> T pick(List<T> options) {

@@ -6,6 +6,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ReleaseText;
+import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
@@ -45,6 +46,9 @@ public final class UpdatePlanText {
         StringBuilder text = new StringBuilder();
         appendLines(text, "Release:", ReleaseText.format(plan.getRelease()).stream().toList());
         appendLines(text, "Differences:", plan.getDifferencesList());
+        if (plan.hasRemovedSlots()) {
+            text.append("\nRemoves: ").append(RemovedSlotsText.format(plan.getRemovedSlots())).append('\n');
+        }
         if (plan.getExclusiveMountsCount() > 0) {
             text.append("\nExclusive: ").append(describeExclusive(plan.getExclusiveMountsList())).append('\n');
         }

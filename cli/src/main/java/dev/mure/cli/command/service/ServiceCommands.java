@@ -6,7 +6,6 @@ import dev.mure.cli.command.EachArgument;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.access.ServiceLogs;
-import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
@@ -43,25 +42,6 @@ public final class ServiceCommands implements CommandGroup {
             case "update" -> new ServiceUpdate();
             default -> null;
         };
-    }
-
-    /** {@code mure service restart}. */
-    private static final class ServiceRestart implements Command {
-
-        @Override
-        public CommandSpec spec() {
-            return FlagSpecs.command("[OPTIONS] SERVICE", "Replace each task of a service with an identical one.", "",
-                    "The same as 'service update --force': it follows the update policy, keeps the image's digest, and"
-                            + " has the same exit codes. A job runs again.")
-                    .flag("--plan", RolloutPlan.HELP)
-                    .flag("-d", "--detach", "Do not wait for the service to converge.")
-                    .flag("-q", "--quiet", "Print no progress.").build();
-        }
-
-        @Override
-        public ExitCode run(Invocation invocation) {
-            return new ServiceUpdate().run(invocation.withFlag("--force"));
-        }
     }
 
     /** {@code mure service rm}. */

@@ -10,6 +10,7 @@ import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateServiceResponse;
 import java.util.ArrayList;
@@ -46,6 +47,8 @@ final class ServiceScale implements Command {
         return FlagSpecs
                 .command("[OPTIONS] SERVICE=REPLICAS [SERVICE=REPLICAS...]",
                         "Change the number of tasks of one or more services.")
+                .flag("--plan", "Dry run: show what would change, which slots would be removed, and what would block"
+                        + " the new ones. Exits with 1 if there are blockers.")
                 .flag("-d", "--detach", "Do not wait for the services to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -60,6 +63,12 @@ final class ServiceScale implements Command {
         List<ScaledService> scaled = new ArrayList<>();
         for (ScaleTarget target : targets) {
             try {
+                if (invocation.flags().isSet("--plan")) {
+                    exitCode = showPlan(invocation, target, targets.size() > 1).getBlockersCount() == 0
+                            ? exitCode
+                            : ExitCode.FAILURE;
+                    continue;
+                }
                 UpdateServiceResponse response =
                         ServiceUpdater.scale(invocation, target.service(), target::apply).response();
                 scaled.add(new ScaledService(target.service(), response));
@@ -81,5 +90,13 @@ final class ServiceScale implements Command {
             exitCode = exitCode == ExitCode.OK ? result : exitCode;
         }
         return exitCode;
+    }
+
+    private static PlanUpdateResponse showPlan(Invocation invocation, ScaleTarget target, boolean withHeading) {
+        if (withHeading) {
+            invocation.out().append(target.service()).append(":\n");
+        }
+        return ServiceUpdate.showPlan(invocation, target.service(),
+                ServiceUpdater.prepare(invocation, target.service(), target::apply, 0), false);
     }
 }

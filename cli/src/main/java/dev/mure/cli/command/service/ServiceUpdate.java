@@ -85,7 +85,11 @@ final class ServiceUpdate implements Command {
         };
         boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", "--if-revision");
         if (flags.isSet("--plan")) {
-            return plan(invocation, service, ServiceUpdater.prepare(invocation, service, change, ifRevision), resumes);
+            ServiceUpdater.PreparedUpdate planned = ServiceUpdater.prepare(invocation, service, change, ifRevision);
+            SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
+            PlanUpdateResponse plan = showPlan(invocation, service, planned, resumes);
+            MessageFlag.warnIfUnused(invocation, plan.getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
+            return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
         ServiceUpdater.UpdateResult result = resumes
                 ? ServiceUpdater.resume(invocation, service, ifRevision)
@@ -103,9 +107,9 @@ final class ServiceUpdate implements Command {
         return ChangeFollower.follow(invocation, service, result.response());
     }
 
-    private static ExitCode plan(Invocation invocation, String service, ServiceUpdater.PreparedUpdate planned,
+    /** Prints what the update would do, and returns that plan. */
+    static PlanUpdateResponse showPlan(Invocation invocation, String service, ServiceUpdater.PreparedUpdate planned,
             boolean resumes) {
-        SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
         UpdateServiceRequest request = resumes ? planned.request() : planned.keepingPause();
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
@@ -113,11 +117,10 @@ final class ServiceUpdate implements Command {
                         PlanUpdateResponse.getDefaultInstance(),
                         ControlClient.imageLookupTime(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());
-        MessageFlag.warnIfUnused(invocation, plan.getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
         invocation.out().append(planned.request().getSpec().hasSchedule()
-                ? UpdatePlanText.printForScheduledJob(service, plan, invocation.flags().isSet("--force"))
+                ? UpdatePlanText.printForScheduledJob(service, plan, planned.forces())
                 : UpdatePlanText.print(service, plan));
-        return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+        return plan;
     }
 
     /**

@@ -51,6 +51,10 @@ public final class ServiceUpdater {
                     && request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP;
         }
 
+        boolean forces() {
+            return request.getSpec().getTask().getForceUpdate() != before.getSpec().getTask().getForceUpdate();
+        }
+
         /** Returns the request so that it resumes no rollout, including one that pauses before the request arrives. */
         UpdateServiceRequest keepingPause() {
             boolean mayResume = CurrentRollout.isPaused(before)

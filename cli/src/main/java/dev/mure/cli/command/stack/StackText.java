@@ -8,6 +8,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ReleaseText;
+import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.DeployedRelease;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
@@ -106,6 +107,9 @@ final class StackText {
                 remark(change, " (stays without --prune)")));
         ReleaseText.format(change.getRelease()).ifPresent(release -> lines.add("             release: " + release));
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
+        if (change.hasRemovedSlots()) {
+            lines.add("             removes: " + RemovedSlotsText.format(change.getRemovedSlots()));
+        }
         if (change.getExclusiveMountsCount() > 0) {
             lines.add("             exclusive: " + UpdatePlanText.describeExclusive(change.getExclusiveMountsList()));
         }

@@ -8,8 +8,10 @@ import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
+import dev.mure.v1.RemovedSlots;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
 import java.io.IOException;
@@ -32,6 +34,28 @@ class ServiceScaleTest extends TestWithManager {
         assertThat(request.getSpec().getReplicated().getReplicas()).isEqualTo(5);
         assertThat(request.getSpec().toBuilder().setReplicated(SampleViews.redisSpec().getReplicated()).build())
                 .isEqualTo(SampleViews.redisSpec());
+    }
+
+    @Test
+    void aPlanNamesTheSlotsAndChangesNothing() {
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .respond("PlanUpdate", PlanUpdateResponse.newBuilder()
+                        .setEffect(UpdateServiceResponse.Effect.SPEC_CHANGED).addDifferences("replicas: 3 -> 1")
+                        .setRemovedSlots(RemovedSlots.newBuilder().addNumbers(3).addNumbers(2).setCount(2).setAtOnce(1))
+                        .build());
+
+        assertThat(mure("service", "scale", "--plan", "redis=1", "web=3")).isEqualTo(new CliRun(ExitCode.OK, """
+                redis:
+                The service would change; no task would be replaced for it.
+
+                Differences:
+                  replicas: 3 -> 1
+
+                Removes: slots 3, 2 (1 at a time)
+                web:
+                Nothing would change.
+                """, ""));
+        assertThat(manager.bodies("UpdateService")).isEmpty();
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.mure.manager.planning.explain.progress.TaskCells;
 import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.rollout.Members;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.schedule.RunTimers;
@@ -233,10 +234,10 @@ public final class ServiceViews {
             LostTimes.of(state, rollout).ifPresent(lost -> progress.getRolloutBuilder().setLostTime(lost));
         });
         crashedTask(service, nowMillis).ifPresent(progress::setCrashedTask);
-        if (service.hasReplicated() && desiredTasks(service) == 0) {
-            state.tasksOfService(service.getId()).stream().flatMap(task -> TaskStop.of(state, task).stream())
-                    .mapToLong(TaskStop::killAtMillis).max().ifPresent(progress::setAwaitedKillClockMillis);
-        }
+        Stream<TaskStop> awaited = service.hasReplicated() && desiredTasks(service) == 0
+                ? state.tasksOfService(service.getId()).stream().flatMap(task -> TaskStop.of(state, task).stream())
+                : new Members(state, service).lastStop().stream();
+        awaited.mapToLong(TaskStop::killAtMillis).max().ifPresent(progress::setAwaitedKillClockMillis);
         return progress.build();
     }
 
@@ -260,10 +261,24 @@ public final class ServiceViews {
 
     /** Returns the progress with the outcome of a goal. */
     public ServiceProgress progress(Service service, UpdateGoal goal, long nowMillis) {
-        ServiceProgress progress = progress(service, nowMillis);
+        ServiceProgress whole = progress(service, nowMillis);
+        ServiceProgress progress = goal.getSlot() == 0 ? whole : ofSlot(whole, goal.getSlot());
         return progress.toBuilder()
                 .setService(progress.getService().toBuilder().setOutcome(OutcomeRule.decide(goal, progress, nowMillis)))
                 .build();
+    }
+
+    /** A restart keeps the slot's revision, so during a paused update an old one is as good as the current one. */
+    private static ServiceProgress ofSlot(ServiceProgress whole, int slot) {
+        ServiceProgress.Builder progress =
+                whole.toBuilder().setSingleSlot(true).clearTasks().clearRollout().clearAwaitedKillClockMillis();
+        progress.getServiceBuilder().clearRollout();
+        whole.getTasksList().stream().filter(view -> view.getTask().getSlot() == slot)
+                .forEach(view -> progress.addTasks(view.toBuilder().setUpToDate(true)));
+        if (whole.getCrashedTask().getTask().getSlot() != slot) {
+            progress.clearCrashedTask();
+        }
+        return progress.build();
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
+import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.stack.JobRuns;
@@ -63,6 +64,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
         }
         List<String> differences = UpdateDifferences.asLines(before, service, stored, updated.mutations());
         change.addAllDifferences(differences);
+        new ScaleDown(dryRun.state(), after).plan().ifPresent(change::setRemovedSlots);
         boolean stopsTasks = !next.getKeepsTasks()
                 || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
         if (stopsTasks && ShutdownDelay.millis(after) > 0) {

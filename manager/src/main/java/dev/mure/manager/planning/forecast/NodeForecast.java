@@ -66,7 +66,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         List<Task> leaving = state.tasksOnNode(nodeId)
                 .stream()
                 .filter(task -> EffectiveTaskState.mayBeRunning(state, task)
-                        && (Eviction.isDue(updated, task) || Eviction.isDeferredForJob(updated, task)))
+                        && (Eviction.mustLeaveNode(updated, task) || Eviction.isDeferredForJob(updated, task)))
                 .toList();
         List<Task> pending = new ArrayList<>(leaving);
         boolean waitsForJob = pending.removeIf(task -> Eviction.isDeferredForJob(updated, task));

@@ -40,6 +40,8 @@ import java.util.stream.Collectors;
  * tasks at a time, prepares the new task elsewhere before the old one is asked to stop, follows the order in the
  * service's update config, and respects the disruption budget.
  *
+ * <p>A task that a user has asked to restart is replaced in the same way, but its successor may stay on the node.
+ *
  * <p>An eviction never changes a task's spec; only a rollout does, and slots that a rollout is about to replace are
  * left to that rollout. A task that is only prepared on such a node, for an update or a restart, is prepared elsewhere
  * immediately, because that causes no disruption.
@@ -61,7 +63,8 @@ final class EvictionPlanner implements Planner {
         boolean draining = state.nodes().stream().anyMatch(NodeConditions::isDraining);
         Set<String> affected = affectedByNodeChanges(state, changed);
         for (Service service : changed.affectedServicesIn(state)) {
-            boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service);
+            boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service)
+                    || !state.slotIndex(service.getId()).toRestart().isEmpty();
             if (!service.getRemoved() && service.hasReplicated() && mayEvict) {
                 new Evictions(state, service, nowMillis, plan).run();
             }
@@ -253,7 +256,8 @@ final class EvictionPlanner implements Planner {
         }
 
         private boolean mayStartFirst(Task old) {
-            return TaskStates.isAvailable(old) && allowsStartFirst() && gate.isOpenAlongside(old);
+            return TaskStates.isAvailable(old) && allowsStartFirst()
+                    && (Eviction.mustLeaveNode(state, old) ? gate.isOpenAlongside(old) : gate.isOpenInPlace(old));
         }
 
         /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */

@@ -19,7 +19,6 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,7 +54,7 @@ final class JobPlanner implements Planner {
         CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> slots = new ArrayList<>(Slot.existingOf(state, service.getId()));
         if (service.hasReplicated()) {
-            List<Slot> surplus = surplus(slots, service, current);
+            List<Slot> surplus = new ScaleDown(state, service).surplus(slots);
             surplus.forEach(plan::remove);
             slots.removeAll(surplus);
         }
@@ -129,24 +128,8 @@ final class JobPlanner implements Planner {
         outdated.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
     }
 
-    private static boolean hasStarted(Slot slot, CurrentSpec current) {
+    static boolean hasStarted(Slot slot, CurrentSpec current) {
         return slot.tasks().stream().anyMatch(current::isInCurrentRun);
-    }
-
-    /**
-     * Returns the slots to remove when the job is scaled down. Finished slots are removed last, so that their work
-     * still counts.
-     */
-    private static List<Slot> surplus(List<Slot> slots, Service service, CurrentSpec current) {
-        int surplus = slots.size() - service.getReplicated().getReplicas();
-        return surplus <= 0
-                ? List.of()
-                : slots.stream()
-                        .sorted(Comparator
-                                .comparing((Slot slot) -> slot.desiredTasks().isEmpty() && hasStarted(slot, current))
-                                .thenComparing(Comparator.comparingInt(Slot::number).reversed()))
-                        .limit(surplus)
-                        .toList();
     }
 
     /** Builds the first tasks of slots that do not exist yet. */

@@ -4,10 +4,10 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.rollout.Members;
 import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
-import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -15,18 +15,14 @@ import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
  * Maintains as many slots as the service has replicas. Scaling up fills the lowest free slot numbers with the current
- * revision; scaling down removes slots so that the rest stay spread across nodes. This planner only counts slots; the
+ * revision; {@link ScaleDown} chooses the slots to remove. This planner only counts slots; the
  * rollout and restart planners decide which task runs in them. {@link StageScaling} has the exceptions during an update.
  */
 final class ReplicatedPlanner implements Planner {
@@ -42,8 +38,9 @@ final class ReplicatedPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
-        for (Service service : changed.servicesIn(state)) {
+        for (Service service : changed.affectedServicesIn(state)) {
             if (!service.getRemoved() && service.hasReplicated() && !service.hasJob()
+                    && (changed.services().contains(service.getId()) || new Members(state, service).leaveInTurn())
                     && Slot.count(state, service.getId()) != service.getReplicated().getReplicas()) {
                 reconcile(state, service, plan);
             }
@@ -54,13 +51,16 @@ final class ReplicatedPlanner implements Planner {
     private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         int replicas = service.getReplicated().getReplicas();
-        int nextSize = Math.clamp(replicas, slots.size() - batchSize, slots.size() + batchSize);
-        if (slots.size() < nextSize) {
-            scaleUp(state, service, slots, nextSize, plan);
-        } else if (slots.size() > nextSize) {
-            new ScaleDown(state).surplus(service, slots, nextSize).forEach(plan::remove);
+        int changes;
+        if (slots.size() < replicas) {
+            changes = replicas - slots.size();
+            scaleUp(state, service, slots, slots.size() + Math.min(changes, batchSize), plan);
+        } else {
+            List<Slot> leaving = new Members(state, service).nextToLeave(new ScaleDown(state, service).surplus(slots));
+            changes = leaving.size();
+            leaving.stream().limit(batchSize).forEach(plan::remove);
         }
-        if (nextSize != replicas) {
+        if (changes > batchSize) {
             plan.continueNextRound(TimerKey.service(service.getId()));
         }
     }
@@ -91,55 +91,5 @@ final class ReplicatedPlanner implements Planner {
         return stopping.isPresent()
                 ? NewTask.gated(ids, id, revision, stopping).build()
                 : NewTask.firstInSlot(ids, id, service, gate).setRevision(revision).build();
-    }
-
-    /**
-     * Chooses the slots to remove when a service is scaled down. Each node's first replica is kept before any node's
-     * second, so that the remaining replicas stay spread. Among equals, running replicas are kept first, then those with
-     * lower slot numbers. Slots that have no node, or that have two tasks because they are being replaced, are removed
-     * first. Unlike in SwarmKit, the choice is deterministic.
-     */
-    private static final class ScaleDown {
-
-        private final ClusterState state;
-
-        ScaleDown(ClusterState state) {
-            this.state = state;
-        }
-
-        /** Returns the slots to remove so that {@code keep} slots remain. */
-        List<Slot> surplus(Service service, List<Slot> slots, int keep) {
-            Map<String, Integer> replicasByNode = new HashMap<>();
-            List<Ranked> ranked = new ArrayList<>();
-            slots.stream()
-                    .sorted(Comparator.comparing((Slot slot) -> !isRunning(slot)).thenComparingInt(Slot::number))
-                    .forEach(slot -> ranked.add(new Ranked(slot, indexOnNode(slot, replicasByNode))));
-            List<Slot> bySpread = ranked.stream()
-                    .sorted(Comparator.comparingInt(Ranked::indexOnNode)
-                            .thenComparing(entry -> !isRunning(entry.slot()))
-                            .thenComparingInt(entry -> entry.slot().number()))
-                    .map(Ranked::slot)
-                    .toList();
-            Set<Integer> forStage = StageScaling.slotsToKeep(state, service, bySpread);
-            return bySpread.stream()
-                    .sorted(Comparator.comparing(slot -> !forStage.contains(slot.number())))
-                    .skip(keep)
-                    .toList();
-        }
-
-        private int indexOnNode(Slot slot, Map<String, Integer> replicasByNode) {
-            List<Task> holding =
-                    slot.tasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).toList();
-            return holding.size() == 1 && !EffectiveTaskState.isUnassigned(holding.getFirst())
-                    ? replicasByNode.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
-                    : Integer.MAX_VALUE;
-        }
-
-        private boolean isRunning(Slot slot) {
-            return slot.tasks().stream()
-                    .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task));
-        }
-
-        private record Ranked(Slot slot, int indexOnNode) {}
     }
 }

@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * Computes how many more running slots of a service may be disrupted. Updates, rollbacks and evictions share one
  * budget. It is derived from the state: a slot is unavailable, for whatever reason, while none of its tasks is both
  * {@linkplain TaskStates#isAvailable available} and meant to keep running. A node failure therefore slows down everything else that would stop
- * tasks.
+ * tasks. So do {@link Members} that are leaving.
  *
  * <p>If the service sets no limit of its own, the parallelism is the limit, and slots that waiting would not bring back
  * are not counted: slots that the rollout has marked as failed, slots in a crash loop, slots that have not started
@@ -68,7 +68,8 @@ public final class DisruptionBudget {
 
     /** Returns how many running slots may be stopped now; negative if more than allowed are already unavailable. */
     public int remaining() {
-        return allowed() - (int) slots.stream().filter(this::countsAsUnavailable).count();
+        return allowed() - (int) slots.stream().filter(this::countsAsUnavailable).count()
+                - new Members(state, service).leaving().size();
     }
 
     /**

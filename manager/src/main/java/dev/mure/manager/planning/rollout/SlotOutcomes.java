@@ -65,7 +65,7 @@ final class SlotOutcomes {
         Optional<Task> unhealthy = failIfKeptUnhealthy(transition);
         firstFailed = firstFailed.or(() -> unhealthy);
         Optional<SlotProgress.Builder> slot = round.progress().find(transition.number());
-        round.timelineOf(transition).awaitedStop()
+        round.timelineOf(transition).awaitedStop().or(() -> leavingMember(transition))
                 .ifPresent(stop -> extendDeadlines(stop, transition.number()));
         if (slot.isPresent() && round.progress().isInProgress(transition.number())) {
             settleIfDone(transition, slot.get());
@@ -84,6 +84,14 @@ final class SlotOutcomes {
         }
         slot.ifPresent(entry -> cancelIfGivenUp(transition, entry));
         return firstFailed;
+    }
+
+    /** Returns the stop of a member that uses the budget for which the slot may be waiting, unless it is overdue. */
+    private Optional<TaskStop> leavingMember(SlotTransition transition) {
+        return transition.isDirty() && transition.isReadyToSwap() && round.progress().isInProgress(transition.number())
+                ? new Members(round.state(), round.service()).lastStop()
+                        .filter(stop -> round.nowMillis() < stop.killAtMillis())
+                : Optional.empty();
     }
 
     /**

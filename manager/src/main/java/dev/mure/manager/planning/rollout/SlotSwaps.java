@@ -34,7 +34,7 @@ final class SlotSwaps {
     SlotSwaps(RoundContext round, IdSource ids, Plan.Builder plan) {
         this.round = round;
         this.order = new SlotOrder(round.state(), round.service(), round.policy().config().getOrder());
-        this.fallback = new SlotFallback(round.state(), round.service(), ids, plan);
+        this.fallback = new SlotFallback(round, ids, plan);
         this.startGate = new StartGate(round.state());
         this.ids = ids;
         this.plan = plan;
@@ -49,7 +49,7 @@ final class SlotSwaps {
                 round.progress().start(transition.number(), round.nowMillis(),
                         round.policy().slotDeadline(transition, round.nowMillis()));
         order.decide(transition, slot);
-        SlotFallback.track(transition, slot);
+        fallback.track(transition, slot);
         if (transition.successor().isEmpty()) {
             createTask(transition);
         }
@@ -94,8 +94,9 @@ final class SlotSwaps {
                 continue;
             }
             SlotProgress.Builder slot = round.progress().find(transition.number()).orElseThrow();
-            SlotFallback.track(transition, slot);
-            if (fallback.refill(transition, slot)) {
+            fallback.track(transition, slot);
+            if (fallback.refill(transition, slot)
+                    || (transition.successor().isEmpty() && SlotFallback.isPending(transition, slot))) {
                 continue;
             }
             if (transition.successor().isEmpty()) {

@@ -285,6 +285,13 @@ final class SlotTransition {
         return !serving.isEmpty() && successor.filter(EffectiveTaskState::isWaitingForRegistry).isPresent();
     }
 
+    /** True if the old tasks are gone, and the new one waits for its image's registry or has given up on it. */
+    boolean isEmptyForRegistry() {
+        return oldTasks.isEmpty() && newTasks.stream().anyMatch(task -> task.getStatus().getRegistryTrouble())
+                && slot.tasks().stream().allMatch(task -> TaskStates.isDesired(task)
+                        || TaskStop.of(state, task).isEmpty());
+    }
+
     /** Returns the error of the slot's last attempt, if its node refused the task and no later task runs. */
     Optional<String> nodeRefusal() {
         return slot.tasks().stream().filter(task -> TaskStates.isTerminal(task) || TaskStates.isRunning(task))

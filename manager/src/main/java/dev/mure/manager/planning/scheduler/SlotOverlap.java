@@ -63,7 +63,8 @@ public final class SlotOverlap {
                 .stream()
                 .filter(other -> TaskStates.occupiesNode(other) && !other.getId().equals(task.getId()))
                 .collect(Collectors.groupingBy(Task::getNodeId));
-        if (others.isEmpty() || mayOverlap(state, task.getServiceId(), task.getSlot())) {
+        if (others.isEmpty()
+                || (mayOverlap(state, task.getServiceId(), task.getSlot()) && !isForRestart(state, task))) {
             return Map.of();
         }
         Map<String, ResourceDemand> takenOver = new HashMap<>();
@@ -74,6 +75,14 @@ public final class SlotOverlap {
                             : reservedForLater(state, tasksOnNode));
         });
         return takenOver;
+    }
+
+    /** The order of a slot's restart is settled when its new task is created, whatever the last rollout chose. */
+    private static boolean isForRestart(ClusterState state, Task task) {
+        return state.task(task.getPredecessorId())
+                .filter(old -> old.getRestartRequested() && state.rollout(old.getServiceId())
+                        .filter(RolloutStates::isInProgress).isEmpty())
+                .isPresent();
     }
 
     /** Returns the peak demand of tasks of one slot on one node, if they run sequentially. */

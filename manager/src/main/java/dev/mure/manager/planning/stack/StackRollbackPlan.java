@@ -1,12 +1,14 @@
 package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.service.RolledBackContent;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ReleaseText;
+import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.Release;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -94,7 +96,23 @@ public final class StackRollbackPlan {
         }
         return step.getGoes() || step.getBefore().getRevision() == 0
                 ? "restored with " + image + content
-                : "revision " + step.getBefore().getRevision() + " (" + image + ")" + content + failure;
+                : "revision " + step.getBefore().getRevision() + " (" + image + ")" + content
+                        + removedSlots(state, step) + failure;
+    }
+
+    private static String removedSlots(ClusterState state, StackStep step) {
+        ServiceSpec target = step.getBefore().getSpec();
+        return state.serviceByName(step.getServiceName())
+                .filter(_ -> target.hasReplicated() && !step.getBefore().getKeepsReplicas())
+                .map(service -> {
+                    Service.Builder restored = service.toBuilder().setRevision(step.getBefore().getRevision())
+                            .setReplicated(target.getReplicated()).clearMaxUnavailable();
+                    return (target.hasMaxUnavailable()
+                            ? restored.setMaxUnavailable(target.getMaxUnavailable())
+                            : restored).build();
+                })
+                .flatMap(restored -> new ScaleDown(state, restored).plan())
+                .map(slots -> ", without " + RemovedSlotsText.format(slots)).orElse("");
     }
 
     /** Returns the versions that the step's rollback restores, in place of content that came with a deployment. */

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
+import dev.mure.manager.planning.rollout.Members;
 import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.schedule.RunTimers;
@@ -17,6 +18,7 @@ import dev.mure.manager.planning.stack.StepStatus.Kind;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -136,6 +138,12 @@ public final class StepEvaluator {
         Optional<StepStatus> fromRollout = state.rollout(service.getId())
                 .filter(rollout -> rollout.getToRevision() == service.getRevision())
                 .flatMap(rollout -> statusFromRollout(step, service, rollout));
+        Optional<TaskStop> leaving = new Members(state, service).lastStop()
+                .filter(stop -> nowMillis < stop.sinceMillis()
+                        + TaskStop.overdueMillis(state, stop.task()));
+        if (leaving.isPresent() && fromRollout.filter(status -> status.kind() != Kind.HEALTHY).isEmpty()) {
+            return new StepStatus(Kind.IN_PROGRESS, SlotName.of(state, leaving.get().task()) + " is stopping");
+        }
         if (fromRollout.isPresent()) {
             return fromRollout.get();
         }

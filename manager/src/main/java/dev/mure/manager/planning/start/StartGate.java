@@ -49,7 +49,12 @@ public final class StartGate {
 
     /** True if the successor of a task may start on another node while that task still runs. */
     public boolean isOpenAlongside(Task old) {
-        return !data.isTiedToItsNode(old) && ExclusiveMounts.of(state, old).isEmpty();
+        return !data.isTiedToItsNode(old) && isOpenInPlace(old);
+    }
+
+    /** True if a successor that follows a task's data may start while that task still runs. */
+    public boolean isOpenInPlace(Task old) {
+        return ExclusiveMounts.of(state, old).isEmpty();
     }
 
     /** True if a task of a removed service, a one-off task or a lost task uses the data of a gated task. */

@@ -14,17 +14,22 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 
-/** Determines which tasks have to leave their nodes although they have not failed. */
+/** Determines which tasks are replaced with the same spec although they have not failed. */
 public final class Eviction {
 
     private Eviction() {}
+
+    /** True if the task has to leave its node, or a user has asked to restart it. */
+    public static boolean isDue(ClusterState state, Task task) {
+        return (task.getRestartRequested() && !TaskStates.isTerminal(task)) || mustLeaveNode(state, task);
+    }
 
     /**
      * True if the task's node is being drained or shut down, does not meet the constraints of the task's spec, or has an older agent
      * that cannot create the task. A task that a placement-only update left in place is judged by the new constraints.
      * A job's task that may have started is not moved: it finishes where it is.
      */
-    public static boolean isDue(ClusterState state, Task task) {
+    public static boolean mustLeaveNode(ClusterState state, Task task) {
         if (TaskStates.isTerminal(task)) {
             return false;
         }
@@ -68,7 +73,7 @@ public final class Eviction {
      * True if the task is a started job that stays on a node which is drained or no longer meets the job's constraints.
      */
     public static boolean isDeferredForJob(ClusterState state, Task task) {
-        return isStartedJob(state, task) && !TaskStates.isTerminal(task) && !isDue(state, task)
+        return isStartedJob(state, task) && !TaskStates.isTerminal(task) && !mustLeaveNode(state, task)
                 && state.node(task.getNodeId())
                         .filter(node -> node.getAvailability() == Node.Availability.DRAIN || state
                                 .service(task.getServiceId())

@@ -134,6 +134,11 @@ public final class ExpandedSpec {
                         && value.contains(".Hostname"));
     }
 
+    /** True if a value of a spec depends on the task's slot. */
+    public static boolean usesSlot(String value) {
+        return value.contains(".Slot") && TaskTemplate.isTemplated(value);
+    }
+
     /** True if any secret or config of the container is a template that is expanded per task. */
     public static boolean hasTemplateFiles(ContainerSpec container) {
         return container.getSecretsList().stream().anyMatch(secret -> !secret.getTemplateDriver().isEmpty())

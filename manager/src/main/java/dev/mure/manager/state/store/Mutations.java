@@ -110,6 +110,8 @@ final class Mutations {
             case SET_VIRTUAL_IPS -> setVirtualIps(mutation.getSetVirtualIps());
             case SET_SCHEDULE_STATUS -> setScheduleStatus(mutation.getSetScheduleStatus());
             case SET_RUN_TIMER -> setRunTimer(mutation.getSetRunTimer());
+            case RESTART_SLOT ->
+                    updateTask(mutation.getRestartSlot(), _ -> true, task -> task.setRestartRequested(true));
             case KIND_NOT_SET ->
                     throw new UnsupportedEntryException("a mutation of a kind that this version does not know");
         };

@@ -26,7 +26,8 @@ import org.pcollections.TreePSet;
  */
 public final class SlotIndex {
 
-    static final SlotIndex EMPTY = new SlotIndex(TreePMap.empty(), TreePSet.empty(), TreePSet.empty());
+    static final SlotIndex EMPTY =
+            new SlotIndex(TreePMap.empty(), TreePSet.empty(), TreePSet.empty(), TreePSet.empty());
 
     /** Above the limit of replicas. Higher numbers are never steady, so that no log entry can inflate a bit set. */
     private static final int MAX_STEADY_SLOT = 1 << 17;
@@ -35,11 +36,14 @@ public final class SlotIndex {
     private final TreePMap<Long, BitSet> steady;
     private final TreePSet<Integer> unsteady;
     private final TreePSet<Integer> withFailures;
+    private final TreePSet<Integer> toRestart;
 
-    SlotIndex(TreePMap<Long, BitSet> steady, TreePSet<Integer> unsteady, TreePSet<Integer> withFailures) {
+    SlotIndex(TreePMap<Long, BitSet> steady, TreePSet<Integer> unsteady, TreePSet<Integer> withFailures,
+            TreePSet<Integer> toRestart) {
         this.steady = steady;
         this.unsteady = unsteady;
         this.withFailures = withFailures;
+        this.toRestart = toRestart;
     }
 
     /**
@@ -51,6 +55,7 @@ public final class SlotIndex {
         SortedMap<Long, BitSet> steady = new TreeMap<>();
         SortedSet<Integer> unsteady = new TreeSet<>();
         SortedSet<Integer> withFailures = new TreeSet<>();
+        SortedSet<Integer> toRestart = new TreeSet<>();
         int from = 0;
         while (from < tasks.size()) {
             int slot = tasks.get(from).getSlot();
@@ -65,10 +70,13 @@ public final class SlotIndex {
             if (hasFailure(slotTasks)) {
                 withFailures.add(slot);
             }
+            if (awaitsRestart(slotTasks)) {
+                toRestart.add(slot);
+            }
             from = to;
         }
         return new SlotIndex(TreePMap.fromSortedMap(steady), TreePSet.fromSortedSet(unsteady),
-                TreePSet.fromSortedSet(withFailures));
+                TreePSet.fromSortedSet(withFailures), TreePSet.fromSortedSet(toRestart));
     }
 
     /** Returns a copy of the numbers of the steady slots, by the revision that they run. */
@@ -100,6 +108,11 @@ public final class SlotIndex {
         return withFailures;
     }
 
+    /** Returns the numbers of the slots whose task has yet to stop for a restart that a user has requested. */
+    public SortedSet<Integer> toRestart() {
+        return toRestart;
+    }
+
     boolean isEmpty() {
         return steady.isEmpty() && unsteady.isEmpty();
     }
@@ -122,7 +135,8 @@ public final class SlotIndex {
         }
         return new SlotIndex(nextSteady,
                 running.isEmpty() && !tasks.isEmpty() ? unsteady.plus(slot) : unsteady.minus(slot),
-                hasFailure(tasks) ? withFailures.plus(slot) : withFailures.minus(slot));
+                hasFailure(tasks) ? withFailures.plus(slot) : withFailures.minus(slot),
+                awaitsRestart(tasks) ? toRestart.plus(slot) : toRestart.minus(slot));
     }
 
     private static TreePMap<Long, BitSet> flip(TreePMap<Long, BitSet> steady, long revision, int slot) {
@@ -134,7 +148,7 @@ public final class SlotIndex {
 
     /** True if a task's change cannot affect the index, because the task keeps its slot unsteady before and after. */
     static boolean isUnaffected(Task before, Task after) {
-        return isInTransition(before) && isInTransition(after);
+        return isInTransition(before) && isInTransition(after) && !after.getRestartRequested();
     }
 
     /** True if the slots on this node may be steady. */
@@ -155,6 +169,7 @@ public final class SlotIndex {
             }
         }
         return running.filter(task -> task.getSlot() >= 0 && task.getSlot() <= MAX_STEADY_SLOT
+                && !task.getRestartRequested()
                 && isOnItsNode(task, tasks.getLast().getOnlyNodeId())
                 && allowsSteadySlots(nodes.apply(task.getNodeId())));
     }
@@ -170,6 +185,15 @@ public final class SlotIndex {
 
     private static boolean isInTransition(Task task) {
         return !runsAsDesired(task) && !TaskStates.isTerminal(task);
+    }
+
+    private static boolean awaitsRestart(List<Task> tasks) {
+        for (Task task : tasks) {
+            if (task.getRestartRequested() && TaskStates.isLive(task)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean hasFailure(List<Task> tasks) {

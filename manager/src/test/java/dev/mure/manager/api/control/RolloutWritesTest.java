@@ -17,6 +17,7 @@ import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -30,12 +31,16 @@ import dev.mure.v1.PlannedWave;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PromoteRollout;
 import dev.mure.v1.PutNode;
+import dev.mure.v1.RequestId;
+import dev.mure.v1.RestartSlotRequest;
+import dev.mure.v1.RestartSlotResponse;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;
 import dev.mure.v1.StepRollout;
@@ -84,6 +89,34 @@ class RolloutWritesTest {
     void close() {
         channel.shutdownNow();
         manager.close();
+    }
+
+    @Test
+    void aRetriedRequestRestartsASlotOnce() {
+        addAgent("n1", NodeDescription.newBuilder());
+        addTask("t1", id, 1, "n1");
+        RestartSlotRequest request = RestartSlotRequest.newBuilder().setSlot("web.1")
+                .setRequest(RequestId.newBuilder().setId("0123456789abcdef0123456789abcdef")).build();
+        RestartSlotResponse response = control.restartSlot(request);
+        assertThat(manager.state.current().task("t1").orElseThrow().getRestartRequested()).isTrue();
+        manager.state.apply(Mutation.newBuilder().setRemoveTask("t1").build());
+        addTask("t2", id, 1, "n1");
+
+        assertThat(control.restartSlot(request)).isEqualTo(response);
+        assertThat(manager.state.current().task("t2").orElseThrow().getRestartRequested()).isFalse();
+    }
+
+    @Test
+    void thePlanOfAScaleDownNamesTheSlots() {
+        addAgent("n1", NodeDescription.newBuilder());
+        addTask("t1", id, 1, "n1");
+        ServiceView web = control.getService(GetServiceRequest.newBuilder().setService(id).build()).getService();
+        UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder().setService(id)
+                .setSpecVersion(web.getSpecVersion()).setSpec(web.getSpec());
+        update.getSpecBuilder().getReplicatedBuilder().setReplicas(0);
+
+        assertThat(control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()).getRemovedSlots()
+                .getNumbersList()).containsExactly(1);
     }
 
     // ---- rollback

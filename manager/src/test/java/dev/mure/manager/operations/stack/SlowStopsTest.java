@@ -16,6 +16,7 @@ import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GenericResource;
@@ -26,6 +27,7 @@ import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackChange;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
@@ -55,6 +57,35 @@ class SlowStopsTest {
 
         finishJobs();
         assertThat(tasks()).map(task -> task.getDesired().getClockMillis()).containsExactly(0L, 0L);
+    }
+
+    @Test
+    void aDeploymentNamesTheMembersThatLeaveAndWaitsForThem() throws Exception {
+        members(4).deploySuccessfully();
+        assertThat(members(2).deploy().getChangesList()).filteredOn(StackChange::hasRemovedSlots)
+                .map(change -> RemovedSlotsText.format(change.getRemovedSlots()))
+                .containsExactly("slots 4, 3 (1 at a time)");
+        for (int slot : List.of(4, 3)) {
+            pass(20);
+            assertThat(stopping()).map(Task::getSlot).containsExactly(slot);
+            assertThat(shop.isInProgress()).isTrue();
+            finishJobs();
+        }
+        assertThat(shop.view().getState()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+    }
+
+    @Test
+    void aRollbackNamesTheMembersThatLeave() throws Exception {
+        members(2).deploySuccessfully();
+        members(4).deploySuccessfully();
+        assertThat(shop.rollBack().getTargetsList()).singleElement().asString()
+                .endsWith(", without slots 4, 3 (1 at a time)");
+    }
+
+    private StackScenario members(int replicas) {
+        settings.getMaxUnavailableBuilder().setCount(1);
+        settings.getTaskBuilder().getContainerBuilder().setHostname("worker{{.Task.Slot}}");
+        return worker("busy:1", replicas);
     }
 
     // ---- an abandoned release does not start

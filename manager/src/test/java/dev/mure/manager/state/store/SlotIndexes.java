@@ -19,7 +19,7 @@ public final class SlotIndexes {
         TreePMap<String, SlotIndex> indexes = TreePMap.empty();
         for (String serviceId : state.taskTable().byService().sets().keySet()) {
             TreePSet<Integer> all = TreePSet.from(state.tasksOfService(serviceId).stream().map(Task::getSlot).toList());
-            indexes = indexes.plus(serviceId, new SlotIndex(TreePMap.empty(), all, all));
+            indexes = indexes.plus(serviceId, new SlotIndex(TreePMap.empty(), all, all, all));
         }
         return new ClusterState(state.index(), state.clockMillis(), state.wallTime(), state.cluster(),
                 state.nodeTable(), state.serviceTable(), state.revisionTable(), state.rolloutTable(),
@@ -39,6 +39,7 @@ public final class SlotIndexes {
     }
 
     private static List<Object> contentOf(SlotIndex index) {
-        return List.of(index.steadyByRevision(), List.copyOf(index.unsteady()), List.copyOf(index.withFailures()));
+        return List.of(index.steadyByRevision(), List.copyOf(index.unsteady()), List.copyOf(index.withFailures()),
+                List.copyOf(index.toRestart()));
     }
 }

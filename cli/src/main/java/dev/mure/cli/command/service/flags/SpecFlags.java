@@ -62,7 +62,8 @@ public final class SpecFlags {
         ScheduleFlags.declare(specs);
         specs.group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
-                        "Maximum number of tasks that updates, rollbacks and drains together take out of service;"
+                        "Maximum number of tasks that updates, rollbacks, restarts and drains together take out of service,"
+                                + " and of members that a scale-down stops at a time;"
                                 + " none = as many as the parallelism, not counting tasks that cannot be placed, crash"
                                 + " repeatedly or have been down for long (default).");
         PolicyFlags.UPDATE.declare(specs);

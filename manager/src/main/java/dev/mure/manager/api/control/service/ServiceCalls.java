@@ -15,6 +15,7 @@ import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
@@ -103,6 +104,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
         methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
+        methods.write(ControlGrpc.getRestartSlotMethod(), request -> new RestartSlot(request.getSlot(), ids));
         methods.write(ControlGrpc.getRemoveServiceMethod(), request -> new RemoveService(request.getService()));
         methods.read(ControlGrpc.getGetServiceMethod(),
                 (request, state) -> GetServiceResponse.newBuilder().setService(view(state, request)).build());

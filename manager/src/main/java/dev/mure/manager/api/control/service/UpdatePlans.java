@@ -12,6 +12,7 @@ import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.storage.location.ExclusiveMounts;
@@ -140,6 +141,7 @@ final class UpdatePlans {
         Service service = after.service(serviceId).orElseThrow();
         Releases.change(state, after, service.getName()).ifPresent(plan::setRelease);
         ExclusiveMounts.of(after, service).forEach(mount -> plan.addExclusiveMounts(mount.getTarget()));
+        new ScaleDown(after, service).plan().ifPresent(plan::setRemovedSlots);
         forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, wave)));
         if (forecast.shutdownDelayMillis() > 0) {
             plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.network.RefusedDomains;
 import dev.mure.manager.planning.node.NodeGrace;
+import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
@@ -61,6 +62,9 @@ public final class TaskProblem {
         if (TaskStates.failsCheck(task) && EffectiveTaskState.fillsSlot(state, task)) {
             return TaskStates.isKeptUnhealthy(task) ? HealthCheckCauses.KEPT : HealthCheckCauses.FAILS_CHECK;
         }
+        if (task.getRestartRequested() && EffectiveTaskState.fillsSlot(state, task)) {
+            return "waits to be restarted" + restartBlocker(task).map(reason -> ": " + reason).orElse("");
+        }
         if (TaskStates.isDesired(task)) {
             return EffectiveTaskState.isLost(state, task)
                     ? "its node is down" + graceSuffix(task)
@@ -76,6 +80,21 @@ public final class TaskProblem {
                 ? task.getStatus().getError()
                         + "; its node is avoided for a while: the service fails there repeatedly"
                 : reason;
+    }
+
+    /** Returns the trouble of the task's replacement, or else the limit that keeps the task from stopping. */
+    private Optional<String> restartBlocker(Task task) {
+        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
+        Optional<Task> successor = slot.desiredTasks().stream()
+                .filter(other -> other.getPredecessorId().equals(task.getId())).findFirst();
+        if (successor.filter(next -> next.getStatus().getState() == TaskState.TASK_STATE_READY).isEmpty()) {
+            return successor.or(() -> slot.lastFailedSuccessor(task)).map(next -> next.getStatus().getError())
+                    .filter(error -> !error.isEmpty());
+        }
+        return state.service(task.getServiceId()).flatMap(service -> new DisruptionBudget(state, service,
+                Slot.existingOf(state, service.getId()), state.clockMillis()).remaining() > 0
+                        ? successor.flatMap(gate::waitReason)
+                        : Optional.of("too many slots are out of service"));
     }
 
     private String graceSuffix(Task task) {

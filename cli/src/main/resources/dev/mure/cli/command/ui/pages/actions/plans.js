@@ -10,6 +10,13 @@ const MAX_SHOWN = 12;
 const describeSlots = ({ slots = [] }) =>
   slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map(({ slot, primary }) => (primary ? `${slot} (primary)` : slot)).join(' + ');
 
+/** @param {v1.RemovedSlotsJson} removed */
+function describeRemovedSlots({ numbers = [], count = 0, atOnce }) {
+  const shown = numbers.slice(0, MAX_SHOWN);
+  const more = count > shown.length ? ` and ${formatNumber(count - shown.length)} more` : '';
+  return `${count === 1 ? 'Slot' : 'Slots'} ${shown.join(', ')}${more}${atOnce ? ` (${atOnce} at a time)` : ''}`;
+}
+
 /** @param {{planned: v1.PlannedStackRollbackJson}} props */
 const StackRollback = ({ planned: { stack, targets, warnings } }) => html`
   <div>
@@ -26,6 +33,7 @@ export function RolloutPlan({ plan }) {
   const hiddenSlots = waves.slice(MAX_SHOWN).reduce((sum, wave) => sum + (wave.slots?.length ?? 0), plan.slotsLeftOut ?? 0);
   const pauseNote = waves.some((wave) => wave.pause && wave.pause !== 'step') && 'plus the time spent waiting for you';
   const details = [
+    ['Removes', plan.removedSlots && describeRemovedSlots(plan.removedSlots)],
     ['Duration', waves.length > 0 && plan.estimate && joinNonEmpty([formatEstimate(parseDuration(plan.estimate)), pauseNote])],
     ['Extra tasks', plan.peakExtraTasks && `${formatNumber(plan.peakExtraTasks)} at the peak`],
     ['Deferred', plan.slotsStaying && pluralize(plan.slotsStaying, 'slot')],

@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -117,9 +118,11 @@ final class DnsRelay implements AutoCloseable {
     /** Leaves all negative results to the engine, which also resolves the containers of its local networks. */
     private static DnsResult lookUp(DnsTable table, String address, String name) {
         DnsResult result = table.lookUp(address, name);
-        return result instanceof DnsResult.Addresses || result instanceof DnsResult.Host
-                ? result
-                : new DnsResult.Forward(address, List.of());
+        return switch (result) {
+            case DnsResult.Addresses _, DnsResult.Host _ -> result;
+            case DnsResult.Forward outside -> new DnsResult.Forward(address, List.of(), outside.fallback());
+            case DnsResult.NotFound _, DnsResult.Drop _ -> new DnsResult.Forward(address, List.of(), Optional.empty());
+        };
     }
 
     /** Binds to an ephemeral port, because the container may use port 53 itself. */

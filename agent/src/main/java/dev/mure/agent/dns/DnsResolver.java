@@ -56,18 +56,26 @@ final class DnsResolver {
             case DnsResult.Addresses found -> reply.accept(query.addressResponse(found.addresses()));
             case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name()));
             case DnsResult.NotFound _ -> reply.accept(query.errorResponse(DnsResponseCode.NXDOMAIN));
-            case DnsResult.Forward(String service, List<String> servers) -> {
-                var _ = forwarder
-                        .forward(loop, service, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers),
-                                query)
-                        .thenAccept(response -> reply
-                                .accept(response.map(DnsRequest::markFinal)
-                                        .orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
-            }
+            case DnsResult.Forward outside -> forward(loop, query, outside, reply);
             case DnsResult.Drop _ -> {
                 // Deliberately no response.
             }
         }
+    }
+
+    private void forward(EventLoop loop, DnsRequest query, DnsResult.Forward outside, Consumer<byte[]> reply) {
+        List<InetSocketAddress> servers =
+                outside.servers().isEmpty() ? upstreams.get() : toSocketAddresses(outside.servers());
+        var _ = forwarder.forward(loop, outside.client(), servers, query)
+                .thenApply(received -> received.map(response -> finalResponse(query, outside, response))
+                        .orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL)))
+                .thenAccept(reply);
+    }
+
+    private static byte[] finalResponse(DnsRequest query, DnsResult.Forward outside, byte[] response) {
+        return outside.fallback().filter(_ -> DnsRequest.deniesName(response))
+                .map(found -> query.addressResponse(found.addresses()))
+                .orElseGet(() -> DnsRequest.markFinal(response));
     }
 
     private static List<InetSocketAddress> toSocketAddresses(List<String> servers) {

@@ -1,6 +1,7 @@
 package dev.mure.agent.dns;
 
 import java.util.List;
+import java.util.Optional;
 
 /** The result of looking up a name, independent of the queried record type. */
 sealed interface DnsResult {
@@ -19,8 +20,9 @@ sealed interface DnsResult {
      *
      * @param client the name of the client's service, or else its address
      * @param servers IP addresses of the name servers configured for the client's service; empty for the host's own
+     * @param fallback the result if the name does not exist there
      */
-    record Forward(String client, List<String> servers) implements DnsResult {}
+    record Forward(String client, List<String> servers, Optional<Addresses> fallback) implements DnsResult {}
 
     /** The query is to be dropped, because the client is in none of the cluster's networks. */
     record Drop() implements DnsResult {}

@@ -62,6 +62,15 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             return new Caller(visible, route.getServiceName(), task, route.getStack(), false);
         }
 
+        /** Returns the caller as it looks up {@code NAME.NETWORK}, which may mean the service of another stack. */
+        Caller in(NetworkZone network, String name) {
+            List<String> owners = ServiceDnsName.parse(name).stream()
+                    .flatMap(query -> network.servicesNamed(query.service()).stream())
+                    .map(member -> member.route().getStack()).toList();
+            return new Caller(List.of(network), service, task, owners.isEmpty() || owners.contains(stack) ? stack : "",
+                    localGateway);
+        }
+
         boolean hasAddress(String address) {
             return task.getAddressesList().stream().map(NetworkAddress::getAddress).anyMatch(address::equals);
         }
@@ -100,7 +109,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                             Caller.ofContainer(visible, container.getLocalGateway())));
         }
         for (Route route : routes) {
-            NameClaim.allTasksOf(route).forEach(task -> addCaller.accept(task, route));
+            Stream.concat(route.getDisconnectedList().stream(), NameClaim.allTasksOf(route))
+                    .forEach(task -> addCaller.accept(task, route));
             if (!route.getServiceId().isEmpty()) {
                 routeByServiceId.put(route.getServiceId(), route);
             }
@@ -162,12 +172,43 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             return visible.stream().map(network -> network.hosts().get(ip)).filter(Objects::nonNull).findFirst()
                     .<DnsResult>map(DnsResult.Host::new).orElseGet(DnsResult.NotFound::new);
         }
-        return ServiceDnsName.parse(normalized).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
-                .or(() -> visible.stream().map(network -> network.containers().get(normalized)).filter(Objects::nonNull)
-                        .findFirst().map(List::copyOf))
-                .or(() -> resolveHostname(caller, normalized))
-                .<DnsResult>map(DnsResult.Addresses::new)
-                .orElseGet(() -> resolveExternal(clientAddress, caller));
+        Optional<DnsResult.Addresses> found = find(caller, normalized);
+        if (found.isPresent()) {
+            return found.get();
+        }
+        // Peers keep asking for a missing member during a failover, and must not wait for an outside server.
+        if (visible.stream().anyMatch(network -> network.reserves(normalized))) {
+            return new DnsResult.NotFound();
+        }
+        return visible.stream()
+                .flatMap(network -> network.stripSuffix(normalized)
+                        .flatMap(prefix -> resolveQualified(clientAddress, caller, network, prefix)).stream())
+                .findFirst().orElseGet(() -> resolveExternal(clientAddress, caller, Optional.empty()));
+    }
+
+    /** Looks for a service, a standalone container and a host name, in that order. */
+    private Optional<DnsResult.Addresses> find(Caller caller, String name) {
+        return ServiceDnsName.parse(name).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
+                .or(() -> caller.networks.stream().map(network -> network.containers().get(name))
+                        .filter(Objects::nonNull).findFirst().map(List::copyOf))
+                .or(() -> resolveHostname(caller, name))
+                .map(DnsResult.Addresses::new);
+    }
+
+    /**
+     * Handles {@code NAME.NETWORK}. An outside name comes first, so that a network {@code dev} does not hide
+     * {@code web.dev}. No public name has a task's id, or an underscore in its top-level domain.
+     */
+    private Optional<DnsResult> resolveQualified(String clientAddress, Caller caller, NetworkZone network,
+            String name) {
+        Optional<DnsResult.Addresses> found = find(caller.in(network, name), name);
+        return network.name().contains("_") || network.hasTask(name)
+                ? Optional.of(orNotFound(found))
+                : found.map(_ -> resolveExternal(clientAddress, caller, found));
+    }
+
+    private static DnsResult orNotFound(Optional<DnsResult.Addresses> found) {
+        return found.isPresent() ? found.get() : new DnsResult.NotFound();
     }
 
     /** Returns the addresses of a service name; empty if none of the caller's networks has the name. */
@@ -240,11 +281,11 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * Handles a name outside the cluster. A caller with only internal networks gets no forwarding, because queries
      * could leak data.
      */
-    private DnsResult resolveExternal(String clientAddress, Caller caller) {
+    private DnsResult resolveExternal(String clientAddress, Caller caller, Optional<DnsResult.Addresses> fallback) {
         return caller.isConfined()
-                ? new DnsResult.NotFound()
+                ? orNotFound(fallback)
                 : new DnsResult.Forward(caller.service.isEmpty() ? clientAddress : caller.service,
-                        servers.getOrDefault(clientAddress, List.of()));
+                        servers.getOrDefault(clientAddress, List.of()), fallback);
     }
 
     /**

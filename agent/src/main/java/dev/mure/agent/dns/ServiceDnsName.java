@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One interpretation of a DNS name: as {@code db}, {@code tasks.db}, {@code db.1} or {@code db.1.ID}.
+ * One interpretation of a DNS name: as {@code db}, {@code tasks.db}, {@code db.1} or {@code db.1.ID}. The name
+ * of a global service's task has a node's id in place of the slot.
  *
  * @param service a service name or alias, in lower case
  * @param taskId empty for any task of the slot
@@ -21,7 +22,7 @@ record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
 
     private static final String TASKS = "tasks.";
     private static final Pattern SLOT = Pattern.compile("(.+)\\.(\\d+)()");
-    private static final Pattern TASK = Pattern.compile("(.+)\\.(\\d+)\\.([^.]+)");
+    private static final Pattern TASK = Pattern.compile("(.+)\\.([^.]+)\\.([^.]+)");
 
     /** Returns all interpretations, the literal one first, because an alias may contain dots. */
     static List<ServiceDnsName> parse(String name) {
@@ -36,7 +37,8 @@ record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
     }
 
     boolean matches(RouteTarget task) {
-        return slot.equals(Integer.toString(task.getSlot()))
-                && (taskId.isEmpty() || taskId.equalsIgnoreCase(task.getTaskId()));
+        return taskId.isEmpty()
+                ? slot.equals(Integer.toString(task.getSlot()))
+                : taskId.equalsIgnoreCase(task.getTaskId());
     }
 }

@@ -147,6 +147,17 @@ class DnsServerTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, db.shop. 0 127.64.0.5", "0, NoError(0)", "2, ServFail(2)"})
+    void resolvesANameWithItsNetworkOnlyIfItDoesNotExistOutside(int upstreamCode, String result) throws Exception {
+        try (MockDnsServer upstream = new MockDnsServer(upstreamCode, "")) {
+            hostResolvers.add(upstream.address());
+            listen();
+
+            assertThat(client.query("db.shop", DnsRecordType.A)).containsExactly(result);
+        }
+    }
+
     @Test
     void waitsForTheUpstreamResponseThatHasTheQuestion() throws Exception {
         try (DatagramSocket upstream = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {

@@ -61,7 +61,7 @@ class DnsTableTest {
         "tasks.asleep,       ''",
         "idle,               ''",
         // Names that do not exist in this network.
-        "web.3,              elsewhere",
+        "web.3,              unknown",
         "x.db,               elsewhere",
         "keys,               elsewhere",
         "example.com,        elsewhere",
@@ -105,6 +105,59 @@ class DnsTableTest {
         assertThat(resolve(client, name)).isEqualTo(result);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        // A public name comes first.
+        "127.64.1.2, web.dev,            elsewhere or 127.64.0.5",
+        "127.64.1.2, tasks.WEB.Dev.,     elsewhere or 127.64.1.5",
+        "127.64.1.2, web.1.dev,          elsewhere or 127.64.1.5",
+        "127.64.1.2, first.dev,          elsewhere or 127.64.1.5",
+        "127.64.1.2, plain.dev,          elsewhere or 127.64.3.1",
+        "127.64.1.2, other.dev,          elsewhere",
+        "127.64.1.2, web.1.com.dev,      elsewhere",
+        "127.64.1.2, dev,                elsewhere",
+        // A task's full name, as an engine reports it: also for a global service, and if the network's name is taken.
+        "127.64.1.2, web.1.t1.dev,       127.64.1.5",
+        "127.64.1.2, web.nodeid.t1.dev,  127.64.1.5",
+        "127.64.1.2, web.1.t1.dev-dev,   127.64.1.5",
+        // No public name ends like this. The network selects the address.
+        "127.64.1.2, web.shop_back,      127.65.0.5",
+        "127.64.1.2, web.1.t1.shop_back, 127.65.1.5",
+        "127.64.1.2, plain.shop_back,    unknown",
+        // An alias with a dot is no qualified name.
+        "127.64.1.2, api.dev,            127.64.0.5",
+        // The caller's stack comes first only in a network where it has that service.
+        "127.64.1.2, db.shop_back,       127.65.0.6",
+        "127.64.1.2, db.dev,             elsewhere or 127.64.0.7",
+        // Other networks stay invisible, and a confined task asks nobody.
+        "127.64.9.9, web.shop_back,      elsewhere",
+        "127.66.9.9, keys.vault,         127.66.0.5",
+        "127.66.9.9, web.dev,            unknown",
+        // A task whose agent is down keeps its networks and its stack.
+        "127.64.2.2, db,                 127.65.0.6",
+    })
+    void resolvesANameWithItsNetwork(String client, String name, String result) {
+        DnsTable all = new TestNetworks()
+                .network("dev", "127.64.0.0/18", false)
+                .network("shop_back", "127.65.0.0/18", false)
+                .network("vault", "127.66.0.0/18", true)
+                .service(route("web", attachment("dev", "127.64.0.5", "api.dev"), attachment("shop_back", "127.65.0.5"))
+                        .addTargets(named("first", "dev", "127.64.1.5").toBuilder()
+                                .addAddresses(address("shop_back", "127.65.1.5"))))
+                .service(route("shop_app", attachment("dev", ""), attachment("shop_back", "")).setStack("shop")
+                        .addDisconnected(task(2, address("dev", "127.64.2.2"), address("shop_back", "127.65.2.2"))))
+                .service(route("shop_db", attachment("shop_back", "127.65.0.6", "db")).setStack("shop"))
+                .service(route("test_db", attachment("dev", "127.64.0.7", "db"),
+                        attachment("shop_back", "127.65.0.7", "db")).setStack("test"))
+                .service(route("keys", attachment("vault", "127.66.0.5")))
+                .service(route("").setContainers(
+                        AttachedContainers.newBuilder().addContainers(container("plain", "dev", "127.64.3.1"))))
+                .localTaskOf("shop_app", 1, address("dev", "127.64.1.2"), address("shop_back", "127.65.1.2"))
+                .build();
+
+        assertThat(resolve(all, client, name)).isEqualTo(result);
+    }
+
     @Test
     void aTaskOnAnotherNodeKeepsItsNameServers() {
         DnsTable remote = new TestNetworks().network("shop", "127.64.0.0/18", false)
@@ -132,7 +185,8 @@ class DnsTableTest {
             case DnsResult.Addresses result -> String.join(" ", result.addresses());
             case DnsResult.Host host -> "is " + host.name();
             case DnsResult.NotFound _ -> "unknown";
-            case DnsResult.Forward(_, List<String> servers) -> "elsewhere" + String.join(",", servers);
+            case DnsResult.Forward outside -> "elsewhere" + String.join(",", outside.servers())
+                    + outside.fallback().map(found -> " or " + String.join(" ", found.addresses())).orElse("");
             case DnsResult.Drop _ -> "silence";
         };
     }
@@ -143,12 +197,12 @@ class DnsTableTest {
         "127.64.1.2, db,         127.65.0.1",
         "127.64.1.2, tasks.db,   127.65.1.3",
         "127.64.1.2, db.1,       127.65.1.3",
-        "127.64.1.2, db.2,       elsewhere",
+        "127.64.1.2, db.2,       unknown",
         "127.64.1.2, test_db,    127.64.0.2",
         // The stack's own service has no tasks.
         "127.64.1.2, queue,      ''",
         "127.64.1.2, tasks.queue, ''",
-        "127.64.1.2, queue.1,    elsewhere",
+        "127.64.1.2, queue.1,    unknown",
         // The stack's own service is in none of the client's networks.
         "127.64.1.2, cache,      ''",
         // The stack has no service of that name.
@@ -300,7 +354,7 @@ class DnsTableTest {
         "127.64.1.1, plain,  127.64.3.1",
         // A stack's own name never leads to another stack, even if its task is out of reach.
         "127.64.2.1, etcd1,  127.64.2.1",
-        "127.64.1.1, etcd3,  elsewhere",
+        "127.64.1.1, etcd3,  unknown",
         "127.64.1.1, keys,   elsewhere",
         "127.64.2.1, etcd2,  127.64.1.3",
         "127.64.3.1, etcd1,  127.64.1.1 127.64.2.1",

@@ -119,9 +119,9 @@ final class DnsRelay implements AutoCloseable {
     private static DnsResult lookUp(DnsTable table, String address, String name) {
         DnsResult result = table.lookUp(address, name);
         return switch (result) {
-            case DnsResult.Addresses _, DnsResult.Host _ -> result;
+            case DnsResult.Addresses _,DnsResult.Host _ -> result;
             case DnsResult.Forward outside -> new DnsResult.Forward(address, List.of(), outside.fallback());
-            case DnsResult.NotFound _, DnsResult.Drop _ -> new DnsResult.Forward(address, List.of(), Optional.empty());
+            case DnsResult.NotFound _,DnsResult.Drop _ -> new DnsResult.Forward(address, List.of(), Optional.empty());
         };
     }
 

@@ -14,8 +14,10 @@ import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.Task;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -202,6 +204,87 @@ class NetworksIT {
         cluster.awaitReady();
         mure.run("service", "rm", "bound", "caller").succeeded();
         mure.run("network", "rm", "far").succeeded();
+    }
+
+    @Test
+    void namesAreCompleteAndWorkOnEveryNode() throws IOException {
+        List<String> nodes = List.of("a1", "a2", "a3");
+        nodes.forEach(node -> HostImages.createBusybox(HOSTS.engine(node).api()));
+        try (OutsideResolver _ = startOutsideResolver()) {
+            mure.run("network", "create", "dev").succeeded();
+            String create = "mure service create --update-monitor 1s --network dev --name ";
+            mure.type(create + "public --mode global --dns " + addressOf("m1") + " redis:3.0.6").succeeded();
+            mure.type(create + "many --replicas 31 bb:1").succeeded();
+            TaskResolver first = TaskResolver.of(HOSTS.engine("a1"), "public");
+            TaskResolver second = TaskResolver.of(HOSTS.engine("a2"), "public");
+
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
+                assertThat(first.addresses("tasks.many")).hasSize(31);
+                assertThat(second.addresses("tasks.many")).hasSize(31);
+            });
+            assertThat(first.addresses("many.dev")).containsExactly(virtualIp("dev", "many"));
+            assertThat(first.addresses("public.dev")).containsExactly(OutsideResolver.PUBLIC_ADDRESS);
+            for (String service : List.of("many", "public")) {
+                List<String> names = new ArrayList<>();
+                for (String address : first.addresses("tasks." + service)) {
+                    names.add(first.nameOf(address));
+                    assertThat(second.addresses(names.getLast())).as(names.getLast()).containsExactly(address);
+                }
+                assertThat(names).as("the engine names its own containers").anyMatch(name -> name.endsWith(".dev."));
+            }
+        }
+        mure.run("service", "rm", "public", "many").succeeded();
+        mure.run("network", "rm", "dev").succeeded();
+    }
+
+    /** The hosts cannot reach their own name servers, so only {@code --dns} resolves outside names. */
+    @Test
+    void aDeadNodeSlowsNoLookUpAndTasksKeepTheirNameServers() throws IOException {
+        try (OutsideResolver outside = startOutsideResolver()) {
+            mure.run("network", "create", "asking").succeeded();
+            String create = "mure service create --update-monitor 1s --network asking --constraint node.hostname==";
+            mure.type(create + "a1 --name usual redis:3.0.6").succeeded();
+            mure.type(create + "a1 --name choosy --dns " + addressOf("m1") + " redis:3.0.6").succeeded();
+            mure.type(create + "a2 --name wanted redis:3.0.6").succeeded();
+            TaskResolver usual = TaskResolver.of(HOSTS.engine("a1"), "usual");
+            TaskResolver choosy = TaskResolver.of(HOSTS.engine("a1"), "choosy");
+            String wanted = virtualIp("asking", "wanted");
+            MachineLoss loss = new MachineLoss(cluster, HOSTS.network());
+
+            // Nobody knows yet that the node is dead. Each query is repeated, because the other nodes take turns.
+            loss.silence("a3");
+            for (int i = 0; i < 4; i++) {
+                assertThat(usual.addresses("unknown")).containsExactly("ServFail(2)");
+                assertThat(choosy.addresses("unknown")).containsExactly("NXDomain(3)");
+                assertThat(choosy.addresses("broken")).containsExactly("ServFail(2)");
+            }
+            assertThat(outside.clients()).containsExactly(addressOf("a1"));
+
+            List<String> listFallback = new ArrayList<>(HOSTS.network().host("a1").launcher());
+            listFallback.addAll(List.of("nft", "list", "chain", "ip", "mure", "names"));
+            await("a single other node is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                    .untilAsserted(() -> assertThat(SystemCommand.run(listFallback)).doesNotContain("numgen"));
+            cluster.agent("a1").kill();
+            loss.awaitState("a1", NodeState.NODE_STATE_DOWN);
+            for (int i = 0; i < 3; i++) {
+                assertThat(choosy.addresses("wanted")).containsExactly(wanted);
+            }
+            assertThat(choosy.addresses("public.example")).containsExactly(OutsideResolver.PUBLIC_ADDRESS);
+            assertThat(outside.clients()).containsExactlyInAnyOrder(addressOf("a1"), addressOf("a2"));
+        }
+        HOSTS.network().heal();
+        cluster.agent("a1").start();
+        cluster.awaitReady();
+        mure.run("service", "rm", "usual", "choosy", "wanted").succeeded();
+        mure.run("network", "rm", "asking").succeeded();
+    }
+
+    private OutsideResolver startOutsideResolver() throws IOException {
+        return new OutsideResolver(cluster.manager("m1").process().pid(), addressOf("m1"));
+    }
+
+    private static String addressOf(String node) {
+        return HOSTS.network().host(node).address();
     }
 
     @Test

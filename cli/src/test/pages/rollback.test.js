@@ -2,16 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planRollback } from '../../main/resources/dev/mure/cli/command/ui/pages/actions/rollback.js';
 
-test('rolls back exactly if that brings no old content back', async () => {
+test('rolls back to the default target', async () => {
   const { request } = await planRollback({ service: 'web' }, async () => ({ revision: '1' }));
   assert.deepEqual(request, { service: 'web' });
-});
-
-test('keeps the content, and the target, if the exact rollback would not', async () => {
-  const planned = await planRollback({ service: 'web' }, async ({ keepContent }) =>
-    keepContent ? { revision: '4' } : { revision: '1', restoresOldContent: true },
-  );
-  assert.deepEqual(planned, { request: { service: 'web', toRevision: '1', keepContent: true }, plan: { revision: '4' } });
 });
 
 test('offers the previous release if the exact rollback would only undo a restart', async () => {

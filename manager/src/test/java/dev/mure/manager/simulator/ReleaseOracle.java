@@ -202,7 +202,7 @@ final class ReleaseOracle {
         }
         boolean undoesContent = sameRelease && contentUpdate.isPresent() && endsUpdate;
         long rolledOut = rolledOutByRevision.getOrDefault(next.getNumber(), rolledOut(left));
-        if (!undoesContent && command != Command.EXACT_ROLLBACK) {
+        if (!undoesContent && !(sameRelease && command == Command.EXACT_ROLLBACK)) {
             Invariant.ROLLBACK_KEEPS_CONTENT.check(content >= rolledOut(left), "a rollback brings old content back",
                     image(next));
             Invariant.ROLLBACK_KEEPS_CONTENT.check(

@@ -41,7 +41,7 @@ final class TeamOracle {
         NONE, DEPLOYMENT, SECRET_UPDATE, STACK_ROLLBACK, STACK_ROLLBACK_TO, ABORT,
         /** With {@code --keep-content}, or as an explanation has advised. */
         SERVICE_ROLLBACK, SERVICE_ROLLBACK_TO,
-        /** The documented exception to rule 3. */
+        /** Without flags: it may also undo an update of content, or the last rollback. */
         EXACT_ROLLBACK, OTHER
     }
 

@@ -22,12 +22,13 @@ final class ServiceRollback implements Command {
         return FlagSpecs.command("[OPTIONS] SERVICE", "Roll back a service to an older revision.", "",
                 "Without --to, the target is the last stable revision (its rollout completed) that is not rejected"
                         + " (rolled back from, or judged bad). Directly after a manual rollback from a stable"
-                        + " revision, it undoes that rollback. Replicas, labels and policies are not changed. Exits with 10 if"
+                        + " revision, it undoes that rollback. Replicas, labels and policies are not changed. Updated"
+                        + " secrets and configs stay, unless the target differs only in their content. Exits with 10 if"
                         + " the rollback is paused, 12 if it fails.")
                 .value("--to", "REVISION", "Revision to roll back to, as listed by 'service history'.")
                 .flag("--keep-content",
-                        "Keep the content that 'secret update' and 'config update' have rolled out, and return only"
-                                + " to the image and settings. The default target is then the last good release.")
+                        "Never undo a 'secret update' or 'config update'. The default target is then the last good"
+                                + " release, even if such an update was the last change.")
                 .flag("--plan", RolloutPlan.HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();

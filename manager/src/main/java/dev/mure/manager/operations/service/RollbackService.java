@@ -22,10 +22,12 @@ import dev.mure.v1.Service;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Makes an older revision current again. Without a revision number, the target is the last revision that worked, not
- * simply the previous one. First checks that the cluster can still run the target.
+ * simply the previous one. A rollback to another release keeps rotated content. First checks that the cluster can still
+ * run the target.
  *
  * @param stackReason the message for the user, if the rollback is part of a stack's
  */
@@ -51,12 +53,14 @@ public record RollbackService(RollbackServiceRequest request,
         }
         RollbackTargets targets = new RollbackTargets(pending, service);
         Revision chosen = target(pending, service);
-        Revision target = request.getKeepContent() ? targets.withRotatedContent(chosen) : chosen;
+        // A stack has chosen the content already.
+        boolean keepsContent = request.getKeepContent() || (stackReason.isEmpty() && targets.changesRelease(chosen));
+        Revision target = keepsContent ? targets.withRotatedContent(chosen) : chosen;
         if (target.getNumber() == service.getRevision()) {
             return alreadyCurrent(pending, service);
         }
         RevisionRequirements.require(pending, service, target);
-        boolean undoes = targets.undoTarget().equals(Optional.of(target));
+        boolean undoes = targets.undoTarget().equals(Optional.of(chosen));
         Service recorded =
                 service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
         List<Mutation> mutations = stackReason.isPresent()
@@ -70,6 +74,7 @@ public record RollbackService(RollbackServiceRequest request,
                 .addAllWarnings(restartWarning(pending, service, target).stream().toList())
                 .addAllWarnings(
                         stackReason.isPresent() ? List.of() : ControlRollout.stackWarning(after, service, nowMillis))
+                .addAllWarnings(keptContent(chosen, target).stream().toList())
                 .addAllWarnings(warnings(pending, service, target))
                 .addAllWarnings(InPlaceUpdates.predict(after, after.service(service.getId()).orElseThrow(), nowMillis)
                         .stream().toList())
@@ -92,11 +97,9 @@ public record RollbackService(RollbackServiceRequest request,
         }
         long number = release.get().getNumber();
         String previousImage = release.get().getTask().getContainer().getImage();
-        boolean keepsContent = new RollbackTargets(pending, service).restoresOldContent(release.get());
         return Optional
                 .of(warning + "; to return to " + (previousImage.equals(image) ? "revision " + number : previousImage)
-                        + ": mure service rollback " + (keepsContent ? "--keep-content " : "") + "--to " + number + ' '
-                        + service.getName());
+                        + ": mure service rollback --to " + number + ' ' + service.getName());
     }
 
     /** Returns the last good release, if the request's default target differs from the current one only by a restart. */
@@ -113,6 +116,18 @@ public record RollbackService(RollbackServiceRequest request,
                 && CurrentSpec.differByRestart(state.currentRevision(service).orElseThrow(), target);
     }
 
+    /** Explains why the service gets another revision than the one that the user expects. */
+    private Optional<String> keptContent(Revision chosen, Revision target) {
+        if (request.getKeepContent() || chosen.getNumber() == target.getNumber()) {
+            return Optional.empty();
+        }
+        List<FileReference> old = FileReference.in(chosen.getTask()).toList();
+        return Optional.of("revision " + chosen.getNumber() + " returns as revision " + target.getNumber()
+                + ", which keeps the updated content of " + FileReference.in(target.getTask())
+                        .filter(file -> !old.contains(file)).distinct().map(FileReference::toString)
+                        .collect(Collectors.joining(" and ")));
+    }
+
     private static List<String> warnings(ClusterState pending, Service service, Revision target) {
         List<FileReference> current =
                 FileReference.in(pending.currentRevision(service).orElseThrow().getTask()).toList();
@@ -120,12 +135,10 @@ public record RollbackService(RollbackServiceRequest request,
         if (!target.getFailedRequests().isEmpty()) {
             warnings.add(target.getFailedRequests() + ", and has not served well since");
         }
-        String hint =
-                new RollbackTargets(pending, service).restoresOldContent(target) ? "; --keep-content avoids this" : "";
         for (FileReference file : Rotations.outdated(pending, target.getTask())) {
             if (!current.contains(file)) {
                 warnings.add("revision " + target.getNumber() + " brings back the old content of " + file + ": '"
-                        + file.updateCommand() + "' gives it the current content again" + hint);
+                        + file.updateCommand() + "' gives it the current content again");
             }
         }
         return warnings;

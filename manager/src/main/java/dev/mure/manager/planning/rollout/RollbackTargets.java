@@ -123,10 +123,9 @@ public record RollbackTargets(ClusterState state, Service service) {
         return withTask(state, target, Rotations.keep(state, service, target.getTask()));
     }
 
-    /** True if an exact rollback to the revision would change the release, and also undo a rotation. */
-    public boolean restoresOldContent(Revision target) {
-        return !releases().isCurrent(target)
-                && !Rotations.keep(state, service, target.getTask()).equals(target.getTask());
+    /** True if the revision differs from the current one in more than rotated content. */
+    public boolean changesRelease(Revision target) {
+        return !releases().isCurrent(target);
     }
 
     /**
@@ -153,7 +152,18 @@ public record RollbackTargets(ClusterState state, Service service) {
 
     /** Returns the target of a manual rollback that names no revision. */
     public Optional<Revision> manualTarget() {
-        return undoTarget().or(this::target);
+        return undoTarget().or(() -> hasRolledBackToCopy() ? lastGoodRelease() : target());
+    }
+
+    /**
+     * True if the last rollback has led to a newer revision, as one does that keeps rotated content. There is then no
+     * update of content to undo, and the revision that it was copied from would only bring the old content back.
+     */
+    private boolean hasRolledBackToCopy() {
+        return state.rollout(service.getId()).filter(RolloutStates::isRollback)
+                .filter(rollout -> rollout.getToRevision() == service.getRevision()
+                        && rollout.getToRevision() > rollout.getFromRevision())
+                .isPresent() && target().filter(releases()::isCurrent).isPresent();
     }
 
     /**

@@ -334,7 +334,7 @@ class SecretsAndConfigsTest {
     }
 
     @Test
-    void aPlanTellsWhetherARollbackToAnotherReleaseRestoresOldContent() {
+    void aPlanRestoresOldContentOnlyWithinOneRelease() {
         create(SECRET, "db", "one");
         createService(withSecret("web", "db"));
         ServiceView web = control.getService(GetServiceRequest.newBuilder().setService("web").build()).getService();
@@ -344,16 +344,14 @@ class SecretsAndConfigsTest {
                 .setSpecVersion(web.getSpecVersion()).setSpec(next).build());
         update(SECRET, "db", "two");
 
-        assertThat(planRollback(1, false).getRestoresOldContent()).isTrue();
-        assertThat(planRollback(2, false).getRestoresOldContent()).as("the same release").isFalse();
-        PlanUpdateResponse keeping = planRollback(1, true);
-        assertThat(keeping.getRestoresOldContent()).isFalse();
-        assertThat(keeping.getDifferencesList()).singleElement().asString().contains("image");
+        assertThat(planRollback(1).getDifferencesList()).singleElement().asString().contains("image");
+        assertThat(planRollback(1).getRevision()).as("a copy with the new content").isEqualTo(4);
+        assertThat(planRollback(2).getRevision()).as("the same release").isEqualTo(2);
     }
 
-    private PlanUpdateResponse planRollback(long revision, boolean keepContent) {
-        return control.planRollout(PlanRolloutRequest.newBuilder().setRollback(RollbackServiceRequest.newBuilder()
-                .setService("web").setToRevision(revision).setKeepContent(keepContent)).build());
+    private PlanUpdateResponse planRollback(long revision) {
+        return control.planRollout(PlanRolloutRequest.newBuilder()
+                .setRollback(RollbackServiceRequest.newBuilder().setService("web").setToRevision(revision)).build());
     }
 
     @Test

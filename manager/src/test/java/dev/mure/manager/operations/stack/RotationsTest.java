@@ -153,14 +153,62 @@ class RotationsTest extends DeployerFixture {
         assertThat(content("web")).isEqualTo("old");
     }
 
+    private RollbackServiceResponse rollBackWeb(long toRevision) throws RejectedException {
+        RollbackServiceResponse response = shop.decide(new RollbackService(
+                RollbackServiceRequest.newBuilder().setService("shop_web").setToRevision(toRevision).build()));
+        shop.advance(10);
+        return response;
+    }
+
     @Test
-    void aServiceRollbackWarnsOfOldContentAndExplainReportsIt() throws RejectedException {
+    void aServiceRollbackToAnotherReleaseKeepsTheRotatedContentAndCanBeUndone() throws RejectedException {
         deployTwoReleasesAndRotate();
 
-        RollbackServiceResponse response =
-                shop.decide(new RollbackService(RollbackServiceRequest.newBuilder().setService("shop_web").build()));
-        shop.advance(10);
+        assertThat(rollBackWeb(1).getWarningsList())
+                .containsExactly("revision 1 returns as revision 4, which keeps the updated content of secret pw");
 
+        assertThat(shop.runningImages()).isEqualTo("web=web:1");
+        assertThat(content("web")).isEqualTo("new");
+        assertThat(explain()).isEmpty();
+
+        assertThat(rollBackWeb(0).getUndoesRollback()).isTrue();
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
+        assertThat(content("web")).isEqualTo("new");
+    }
+
+    @Test
+    void repeatedRollbacksFromAFailedReleaseNeverBringTheOldContentBack() throws RejectedException {
+        shop.service("web", "web:1", RotationsTest::pausing).deploySuccessfully();
+        shop.service("web", "web:2", RotationsTest::pausing).deploySuccessfully();
+        shop.updateManually("web", container(container -> container.setImage("crash:3"))).advance(20);
+        rotate();
+        shop.advance(20);
+
+        for (String image : List.of("web=web:2", "web=web:1")) {
+            rollBackWeb(0);
+            assertThat(shop.runningImages()).isEqualTo(image);
+            assertThat(content("web")).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void undoingARotationFirstLeadsToTheOldReleaseWithTheOldContent() throws RejectedException {
+        deployTwoReleasesAndRotate();
+
+        rollBackWeb(2);
+        rollBackWeb(1);
+
+        assertThat(shop.runningImages()).isEqualTo("web=web:1");
+        assertThat(content("web")).isEqualTo("old");
+    }
+
+    @Test
+    void undoingARotationWarnsOfOldContentAndExplainReportsIt() throws RejectedException {
+        deployTwoReleasesAndRotate();
+
+        RollbackServiceResponse response = rollBackWeb(0);
+
+        assertThat(shop.runningImages()).isEqualTo("web=web:2");
         assertThat(content("web")).isEqualTo("old");
         assertThat(response.getWarningsList()).singleElement().asString()
                 .startsWith("revision 2 brings back the old content of secret pw");
@@ -226,9 +274,10 @@ class RotationsTest extends DeployerFixture {
         shop.advance(20);
 
         Explanation advice = explain().getFirst();
-        assertThat(advice.getCommand()).startsWith("mure service rollback --keep-content ");
-        assertThat(advice.getAction().getKeepContent()).isTrue();
-        rollBackKeepingContent(advice.getAction().getTarget());
+        assertThat(advice.getCommand()).isEqualTo("mure service rollback shop_api");
+        shop.decide(new RollbackService(
+                RollbackServiceRequest.newBuilder().setService(advice.getAction().getTarget()).build()));
+        shop.advance(20);
 
         assertThat(shop.runningImages()).isEqualTo("api=api:1");
         assertThat(content("api")).isEqualTo("new");

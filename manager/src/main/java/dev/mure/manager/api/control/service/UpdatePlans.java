@@ -13,7 +13,6 @@ import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
-import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.replication.leader.Decision;
@@ -87,10 +86,8 @@ final class UpdatePlans {
                 DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(rollback);
                 RollbackServiceResponse response = dryRun.result().response();
                 Service service = dryRun.state().service(response.getId()).orElseThrow();
-                RollbackTargets targets = new RollbackTargets(dryRun.state(), service);
                 Optional<Revision> target = dryRun.state().revision(response.getId(), response.getRevision());
                 yield planControlAction(dryRun, response.getId(), response.getRevision()).toBuilder()
-                        .setRestoresOldContent(target.filter(targets::restoresOldContent).isPresent())
                         .setPreviousRelease(
                                 target.flatMap(found -> rollback.previousRelease(dryRun.state(), service, found))
                                         .map(Revision::getNumber).orElse(0L))

@@ -45,25 +45,21 @@ public record Advice(String text, String command, Optional<Action> action, List<
     /** Recommends a rollback. The command names the target unless it is the default one. */
     public static Advice rollBack(ClusterState state, Service service, Revision target, String suffix) {
         RollbackTargets targets = new RollbackTargets(state, service);
-        return rollBack(state, service, target, suffix,
+        return rollBack(service, target, suffix,
                 targets.undoTarget().isEmpty() && targets.target().equals(Optional.of(target))
                         && targets.lastGoodRelease().equals(Optional.of(target)));
     }
 
     /** Recommends a rollback to a revision that may not be the default target. */
-    public static Advice rollBackTo(ClusterState state, Service service, Revision target, String suffix) {
-        return rollBack(state, service, target, suffix, false);
+    public static Advice rollBackTo(Service service, Revision target, String suffix) {
+        return rollBack(service, target, suffix, false);
     }
 
-    private static Advice rollBack(ClusterState state, Service service, Revision target, String suffix,
-            boolean isDefault) {
-        boolean keepContent = new RollbackTargets(state, service).restoresOldContent(target);
+    private static Advice rollBack(Service service, Revision target, String suffix, boolean isDefault) {
         return new Advice("roll back to revision " + target.getNumber() + suffix,
-                "mure service rollback " + (keepContent ? "--keep-content " : "")
-                        + (isDefault ? "" : "--to " + target.getNumber() + ' ') + service.getName(),
+                "mure service rollback " + (isDefault ? "" : "--to " + target.getNumber() + ' ') + service.getName(),
                 Optional.of(Action.newBuilder().setKind(Action.Kind.ROLL_BACK).setTarget(service.getId())
-                        .setTargetName(service.getName()).setRevision(isDefault ? 0 : target.getNumber())
-                        .setKeepContent(keepContent).build()));
+                        .setTargetName(service.getName()).setRevision(isDefault ? 0 : target.getNumber()).build()));
     }
 
     public static Advice updateImage(String text, Service service) {

@@ -109,7 +109,7 @@ public record RepairAdvice(ClusterState state, Service service) {
                 .filter(deployment -> !revertsUpgrade(deployment))
                 .map(deployment -> new Advice("roll back to deployment " + deployment.getNumber() + suffix,
                         "mure stack rollback --to " + deployment.getNumber() + ' ' + stack.get().getName()))
-                .or(() -> Optional.of(Advice.rollBackTo(state, service, target.get(), suffix)));
+                .or(() -> Optional.of(Advice.rollBackTo(service, target.get(), suffix)));
     }
 
     /** Recommends the rollback of the stack's last deployment, if that is safe for its data. */

@@ -87,7 +87,7 @@ public record RecurringFailureCauses(ClusterState state, long nowMillis) {
                         && RecurringFailures.totalsOf(history, revision.getNumber())
                                 .filter(RevisionFailures::getRecurred)
                                 .isEmpty())
-                .map(target -> Advice.rollBackTo(state, service, target, ", from before the failures began"
+                .map(target -> Advice.rollBackTo(service, target, ", from before the failures began"
                         + (outOfMemory ? ", or " + fix.text() + ": '" + fix.command() + "'" : "")))
                 .orElse(content.orElse(fix));
     }

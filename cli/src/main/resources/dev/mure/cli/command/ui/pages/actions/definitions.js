@@ -74,21 +74,14 @@ function rollBack({ target: service, targetName: name = '', revision }) {
   return {
     title: `Roll back ${name}`,
     button: () => 'Roll back',
-    command: () => [
-      'service',
-      'rollback',
-      ...(rollback.keepContent ? ['--keep-content'] : []),
-      ...(rollback.toRevision ? ['--to', rollback.toRevision] : []),
-      name,
-    ],
+    command: () => ['service', 'rollback', ...(rollback.toRevision ? ['--to', rollback.toRevision] : []), name],
     async plan(_, signal) {
       const { request, plan, skipsRestart } = await planRollback({ service, toRevision: revision }, (planned) =>
         call('PlanRollout', { rollback: planned }, signal),
       );
       rollback = request;
-      const keeping = `Rolls back to the image and settings of revision ${request.toRevision}, and keeps the updated secrets and configs.`;
       const restart = skipsRestart ? 'The last change was only a restart, so this goes back to the previous release. ' : '';
-      return rolloutPlan(restart + (request.keepContent ? keeping : describeRollback(plan)), plan);
+      return rolloutPlan(restart + describeRollback(plan), plan);
     },
     run: (_, request) => call('RollbackService', { request, ...rollback }),
   };

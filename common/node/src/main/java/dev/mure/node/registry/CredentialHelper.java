@@ -6,6 +6,8 @@ import dev.mure.node.CommandResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.StringReader;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs a Docker credential helper, an executable named {@code docker-credential-NAME} that stores registry logins. */
@@ -56,11 +59,25 @@ final class CredentialHelper {
     /**
      * Returns the login stored under the key; empty if there is none.
      *
+     * @param showsErrors true to quote the first line of a failed helper's standard error
      * @throws IOException if the helper fails; the message names the helper
      */
-    Optional<StoredLogin> get(String key) throws IOException, InterruptedException {
-        ProcessBuilder command =
-                new ProcessBuilder(executable.toString(), "get").redirectError(ProcessBuilder.Redirect.DISCARD);
+    Optional<StoredLogin> get(String key, boolean showsErrors) throws IOException, InterruptedException {
+        if (!showsErrors) {
+            return get(key, Optional.empty());
+        }
+        // A daemon that the helper starts would keep a pipe open.
+        Path errors = Files.createTempFile("mure-helper-", "");
+        try {
+            return get(key, Optional.of(errors));
+        } finally {
+            Files.deleteIfExists(errors);
+        }
+    }
+
+    private Optional<StoredLogin> get(String key, Optional<Path> errors) throws IOException, InterruptedException {
+        ProcessBuilder command = new ProcessBuilder(executable.toString(), "get")
+                .redirectError(errors.map(file -> Redirect.to(file.toFile())).orElse(Redirect.DISCARD));
         command.environment().putAll(environment);
         try {
             CommandResult result = CommandResult.run(command, key, timeout);
@@ -70,7 +87,11 @@ final class CredentialHelper {
             if (result.output().contains(NOT_FOUND)) {
                 return Optional.empty();
             }
-            throw failure(result.output().strip().lines().findFirst().orElse("no output"));
+            String errorText =
+                    errors.isEmpty() ? "" : new String(Files.readAllBytes(errors.get()), StandardCharsets.UTF_8);
+            String reason = Stream.of(result.output(), errorText).flatMap(text -> text.strip().lines().limit(1))
+                    .collect(Collectors.joining(": "));
+            throw failure(reason.isEmpty() ? "exit code " + result.exitCode() : reason);
         } catch (TimeoutException e) {
             throw failure("no response within " + timeout.toSeconds() + " s");
         }

@@ -63,8 +63,8 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
             while (in.hasNext()) {
                 switch (in.nextName()) {
                     case "auths" -> forEachMember(in, registry -> auths.put(registry, login(in, registry)));
-                    case "credHelpers" -> forEachMember(in, registry -> helpers.put(registry, in.nextString()));
-                    case "credsStore" -> store = in.nextString();
+                    case "credHelpers" -> forEachMember(in, registry -> helpers.put(registry, text(in)));
+                    case "credsStore" -> store = text(in);
                     default -> in.skipValue();
                 }
             }
@@ -93,6 +93,15 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
         in.endObject();
     }
 
+    /** Docker reads null as an empty string. */
+    private static String text(JsonReader in) throws IOException {
+        if (in.peek() == JsonToken.NULL) {
+            in.nextNull();
+            return "";
+        }
+        return in.nextString();
+    }
+
     private static StoredLogin login(JsonReader in, String registry) throws IOException {
         Map<String, String> fields = new HashMap<>();
         forEachMember(in, name -> {
@@ -103,7 +112,8 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
             }
         });
         String token = fields.getOrDefault("identitytoken", "");
-        String encoded = fields.getOrDefault("auth", "").strip();
+        // The command base64 wraps long lines, and Docker accepts that.
+        String encoded = fields.getOrDefault("auth", "").strip().replaceAll("[\r\n]", "");
         if (encoded.isEmpty()) {
             return new StoredLogin(fields.getOrDefault("username", ""), fields.getOrDefault("password", ""), token);
         }

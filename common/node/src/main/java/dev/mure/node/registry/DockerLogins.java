@@ -33,6 +33,7 @@ public final class DockerLogins {
     private final String inlineConfig;
     private final Map<String, String> helperEnvironment;
     private final Duration helperTimeout;
+    private final boolean showsHelperErrors;
 
     /**
      * Creates an instance for one config directory.
@@ -43,10 +44,24 @@ public final class DockerLogins {
      *     data and other executables
      */
     DockerLogins(Path directory, String inlineConfig, Map<String, String> helperEnvironment, Duration helperTimeout) {
-        this.file = directory.resolve("config.json");
+        this(directory.resolve("config.json"), inlineConfig, helperEnvironment, helperTimeout, false);
+    }
+
+    private DockerLogins(Path file, String inlineConfig, Map<String, String> helperEnvironment, Duration helperTimeout,
+            boolean showsHelperErrors) {
+        this.file = file;
         this.inlineConfig = inlineConfig;
         this.helperEnvironment = Map.copyOf(helperEnvironment);
         this.helperTimeout = helperTimeout;
+        this.showsHelperErrors = showsHelperErrors;
+    }
+
+    /**
+     * Returns logins whose errors quote a credential helper's standard error. That may contain secrets, so it is only
+     * for the user who owns them, and not for the status of a task.
+     */
+    public DockerLogins showingHelperErrors() {
+        return new DockerLogins(file, inlineConfig, helperEnvironment, helperTimeout, true);
     }
 
     /**
@@ -94,7 +109,7 @@ public final class DockerLogins {
             return config.login(registry);
         }
         try {
-            return helper(name.get(), registry).get(RegistryName.address(registry));
+            return helper(name.get(), registry).get(RegistryName.address(registry), showsHelperErrors);
         } catch (IOException e) {
             Optional<StoredLogin> inFile = config.login(registry);
             if (inFile.isEmpty()) {

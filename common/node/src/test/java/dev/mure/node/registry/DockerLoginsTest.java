@@ -61,6 +61,10 @@ class DockerLoginsTest {
                 // "me:a:b": the second colon is part of the password.
                 Arguments.of("a colon in it", "{'auths': {'127.0.0.1:5000': {'auth': 'bWU6YTpi'}}}",
                         Optional.of(new StoredLogin("me", "a:b", ""))),
+                Arguments.of("wrapped", "{'auths': {'127.0.0.1:5000': {'auth': 'bWU6\\nYT\\r\\npi'}}}",
+                        Optional.of(new StoredLogin("me", "a:b", ""))),
+                Arguments.of("null for the helpers", "{'credsStore': null, 'credHelpers': {'127.0.0.1:5000': null},"
+                        + " 'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}", Optional.of(LOGIN)),
                 Arguments.of("left by a helper", "{'auths': {'127.0.0.1:5000': {}}}", Optional.empty()),
                 Arguments.of("logged out", "{'auths': null}", Optional.empty()),
                 Arguments.of("a helper that is gone",
@@ -150,6 +154,19 @@ class DockerLoginsTest {
         writeConfig("{'credsStore': 'all'}");
         assertThatIOException().isThrownBy(() -> logins.find(HOST)).withMessageContaining(expected)
                 .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("secret"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            exit 1              | exit code 1 | your session has expired
+            echo locked; exit 1 | locked      | locked: your session has expired
+            """)
+    void onlyTheUserSeesAHelpersStandardError(String script, String forAgent, String forUser) throws Exception {
+        installHelper("all", "printf '\\nyour session has expired\\nmore\\n' >&2; " + script);
+        writeConfig("{'credsStore': 'all'}");
+        assertThatIOException().isThrownBy(() -> logins.find(HOST)).withMessageEndingWith("failed: " + forAgent);
+        assertThatIOException().isThrownBy(() -> logins.showingHelperErrors().find(HOST))
+                .withMessageEndingWith("failed: " + forUser);
     }
 
     /** Matches the behaviour of the Docker CLI. */

@@ -49,7 +49,7 @@ public final class ImageFlags {
     /** Returns the login that {@code docker login} has stored for a registry. */
     public static Optional<RegistryLogin> storedLogin(CliEnvironment environment, String registry) {
         try {
-            return DockerLogins.of(environment.variables()).find(registry)
+            return DockerLogins.of(environment.variables()).showingHelperErrors().find(registry)
                     .map(stored -> RegistryLogin.newBuilder().setRegistry(registry).setUsername(stored.username())
                             .setPassword(stored.password()).setIdentityToken(stored.identityToken()).build());
         } catch (IOException e) {

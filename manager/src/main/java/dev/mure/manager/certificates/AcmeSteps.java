@@ -173,7 +173,8 @@ record AcmeSteps(CertificateStore store, AcmeAccounts accounts, RouteBarrier rou
             retryAfter = client.retryAfter();
         } catch (AcmeFailure e) {
             log.info("Renewal window not available: name {}, {}", name, e.getMessage());
-            retryAfter = e.retryAfter();
+            // After a temporary failure, ask again as soon as possible.
+            retryAfter = e.isFinal() || e.retryAfter().isAfter(store.now()) ? e.retryAfter() : store.now();
         }
         Instant notBefore = retryAfter;
         store.update(name, progress -> progress.renewalChecked(notBefore));

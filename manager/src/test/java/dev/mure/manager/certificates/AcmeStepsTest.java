@@ -536,6 +536,27 @@ class AcmeStepsTest {
                 .isEqualTo(alreadyReplaced ? List.of(false, true, false) : List.of(false, true));
     }
 
+    @ParameterizedTest
+    @CsvSource({"PT1M, 49", "PT6H, 9", "P7D, 3"})
+    void queriesTheWindowWhenTheAuthorityAsksButBetweenHourlyAndDaily(Duration delay, int queries) throws Exception {
+        authority.window = Optional.of(start.plus(Duration.ofDays(70)));
+        authority.beforeResponse = _ -> authority.pollRetryAfter =
+                DateTimeFormatter.RFC_1123_DATE_TIME.format(cluster.now().plus(delay).atOffset(ZoneOffset.UTC));
+        cluster.runFor(Duration.ofDays(2).plusMinutes(30));
+
+        assertThat(authority.paths).filteredOn("/renewal"::equals).hasSize(queries);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"serverInternal, 4", "malformed, 1"})
+    void repeatsAQueryOfTheWindowAfterAnHourIfItsFailureIsTemporary(String error, int queries) throws Exception {
+        authority.window = Optional.of(start.plus(Duration.ofDays(70)));
+        authority.refusals.put("/renewal", new Refusal(error, Instant.EPOCH));
+        cluster.runFor(Duration.ofMinutes(210));
+
+        assertThat(authority.paths).filteredOn("/renewal"::equals).hasSize(queries);
+    }
+
     @Test
     void warnsBeforeACertificateExpires() throws Exception {
         cluster.runFor(Duration.ofDays(1));

@@ -34,6 +34,10 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     /** The longest window of a known rate limit. Keeps a faulty Retry-After from blocking a name for good. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofDays(7);
     private static final Duration RENEWAL_CHECK_INTERVAL = Duration.ofHours(12);
+    /** Each query is a write to the state. */
+    private static final Duration MIN_RENEWAL_CHECK_INTERVAL = Duration.ofHours(1);
+    /** An authority may give only a day's notice of a revocation. */
+    private static final Duration MAX_RENEWAL_CHECK_INTERVAL = Duration.ofDays(1);
     private static final Duration SHORT_LIFETIME = Duration.ofDays(10);
     private static final int MAX_MESSAGE_LENGTH = 500;
 
@@ -280,14 +284,16 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     /**
      * Schedules the next query for the renewal window, unless a user has demanded the renewal meanwhile.
      *
-     * @param notBefore the authority's Retry-After
+     * @param retryAfter the authority's Retry-After; the epoch for the default interval
      */
-    public DomainCertificate renewalChecked(Instant notBefore) {
+    public DomainCertificate renewalChecked(Instant retryAfter) {
         if (!record.getCurrent().hasNextRenewalCheck()) {
             return record;
         }
-        Instant next =
-                Instants.max(now.plus(RENEWAL_CHECK_INTERVAL), Instants.min(notBefore, now.plus(Duration.ofDays(1))));
+        Instant next = retryAfter.equals(Instant.EPOCH)
+                ? now.plus(RENEWAL_CHECK_INTERVAL)
+                : Instants.max(now.plus(MIN_RENEWAL_CHECK_INTERVAL),
+                        Instants.min(retryAfter, now.plus(MAX_RENEWAL_CHECK_INTERVAL)));
         return record.toBuilder()
                 .setCurrent(record.getCurrent().toBuilder().setNextRenewalCheck(ProtoTime.toTimestamp(next))).build();
     }

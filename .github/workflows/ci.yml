@@ -71,6 +71,8 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+          # The packages include this runtime, with its rules of time zones.
+          check-latest: true
       - run: sudo apt-get -q update && sudo apt-get -q -y --no-install-recommends install maven jq
       - run: packages/release --no-tests "${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v4

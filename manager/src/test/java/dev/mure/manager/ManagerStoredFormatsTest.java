@@ -475,6 +475,13 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsTheTimeOfARefusedBackup() throws Exception {
+        try (InputStream cluster = resource("backup-refused.cluster")) {
+            assertThat(Cluster.parseFrom(cluster).getBackupRefusedAt().getSeconds()).isEqualTo(100);
+        }
+    }
+
+    @Test
     void readsTheTimeOfTheLastBackupAndMemoryKills() throws Exception {
         try (InputStream cluster = resource("backed-up.cluster");
                 InputStream failures = resource("memory-kills.failures")) {

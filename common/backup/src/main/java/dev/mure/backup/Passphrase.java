@@ -19,6 +19,7 @@ public final class Passphrase {
     private static final int MAX_FILE_BYTES = 4096;
     private static final int KEY_BYTES = 32;
 
+    private static final String TYPED = "the typed text";
     private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private final String text;
@@ -77,17 +78,18 @@ public final class Passphrase {
     }
 
     /**
-     * Prompts twice for the passphrase of a new backup.
+     * Prompts twice for the passphrase of a new backup; returns empty if there is no terminal, or its input ends.
      *
-     * @throws IllegalArgumentException if there is no terminal, the passphrase is too short, or the two entries differ
+     * @throws IllegalArgumentException if the passphrase is too short, or the two entries differ
      */
-    public static Passphrase promptForNew(PassphrasePrompt prompt) {
-        String first = requireInput(prompt.read("Passphrase: "));
-        Passphrase passphrase = of("--passphrase", first);
-        if (!requireInput(prompt.read("Repeat passphrase: ")).equals(first)) {
-            throw new IllegalArgumentException("--passphrase: the passphrases do not match");
-        }
-        return passphrase;
+    public static Optional<Passphrase> promptForNew(PassphrasePrompt prompt) {
+        return prompt.read("Passphrase: ").map(first -> {
+            Passphrase passphrase = of(TYPED, first);
+            if (!prompt.read("Repeat passphrase: ").equals(Optional.of(first))) {
+                throw new IllegalArgumentException("the passphrases do not match");
+            }
+            return passphrase;
+        });
     }
 
     /**
@@ -96,12 +98,8 @@ public final class Passphrase {
      * @throws IllegalArgumentException if there is no terminal, or the passphrase is too short
      */
     public static Passphrase promptForExisting(PassphrasePrompt prompt) {
-        return of("--passphrase", requireInput(prompt.read("Passphrase: ")));
-    }
-
-    private static String requireInput(Optional<String> input) {
-        return input.orElseThrow(() -> new IllegalArgumentException(
-                "--passphrase needs a terminal, and there is none: use --passphrase-file"));
+        return of(TYPED, prompt.read("Passphrase: ").orElseThrow(() -> new IllegalArgumentException(
+                "--passphrase needs a terminal, and there is none: use --passphrase-file")));
     }
 
     /**

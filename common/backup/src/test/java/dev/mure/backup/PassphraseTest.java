@@ -51,13 +51,14 @@ class PassphraseTest {
 
     @Test
     void promptsTwiceForANewPassphrase() {
-        assertThat(Passphrase.promptForNew(promptReturning("correct horse", "correct horse")).deriveKey(SEAL))
+        assertThat(Passphrase.promptForNew(promptReturning("correct horse", "correct horse")).orElseThrow().deriveKey(SEAL))
                 .isEqualTo(Passphrase.promptForExisting(promptReturning("correct horse")).deriveKey(SEAL));
         assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("correct horse", "correct house")))
-                .hasMessage("--passphrase: the passphrases do not match");
+                .hasMessage("the passphrases do not match");
         assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("short", "short")))
                 .hasMessageContaining("at least 8");
-        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning()))
+        assertThat(Passphrase.promptForNew(promptReturning())).isEmpty();
+        assertThatThrownBy(() -> Passphrase.promptForExisting(promptReturning()))
                 .hasMessage("--passphrase needs a terminal, and there is none: use --passphrase-file");
     }
 

@@ -54,7 +54,7 @@ class StateQuotaIT {
             ManagerNode first = cluster.awaitLeader();
             snapshotAndRestart(cluster, first);
             Path backup = directory.resolve("full.mure");
-            cluster.cli().run("swarm", "backup", backup.toString()).succeeded();
+            cluster.cli().run("swarm", "backup", "--plaintext", backup.toString()).succeeded();
             assertThat(Files.size(backup)).isGreaterThan(DEFAULT_QUOTA * 9 / 10);
 
             join(cluster, first);

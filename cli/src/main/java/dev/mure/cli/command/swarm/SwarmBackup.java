@@ -25,6 +25,8 @@ import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
 import dev.mure.v1.RecordClusterBackupRequest;
 import dev.mure.v1.RecordClusterBackupResponse;
+import dev.mure.v1.RecordRefusedBackupRequest;
+import dev.mure.v1.RecordRefusedBackupResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -32,7 +34,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -57,10 +61,12 @@ final class SwarmBackup implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] FILE", "Back up the cluster state to a file.", "",
                 "The managers keep running, and any of them can serve the backup. FILE is written atomically and is"
-                        + " readable only by its owner: it contains the private key of the cluster's certificate"
-                        + " authority and the join tokens.")
+                        + " readable only by its owner: it contains all secrets, the private key of the cluster's"
+                        + " certificate authority and the join tokens. In a terminal, the command asks for a"
+                        + " passphrase. Elsewhere it needs --passphrase-file or --plaintext.")
                 .value("--passphrase-file", "FILE", "Encrypt the backup with the passphrase in a file.")
-                .flag("--passphrase", "Prompt for a passphrase and encrypt the backup with it.")
+                .flag("--passphrase", "Prompt for a passphrase and encrypt the backup with it. This is the default.")
+                .flag("--plaintext", "Do not encrypt the backup.")
                 .flag("-f", "--force", "Overwrite FILE if it exists.")
                 .footer("", "'mure manager restore --check FILE' verifies a backup and shows its contents;",
                         "'mure manager restore FILE' restores it as the first manager of a cluster.")
@@ -71,18 +77,12 @@ final class SwarmBackup implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         Path file = target(flags.onlyArgument("FILE"), flags.isSet("--force"));
-        Optional<Passphrase> passphrase = passphrase(flags);
+        Optional<Passphrase> passphrase = passphrase(invocation);
         BackupHeader header = save(invocation, file, passphrase);
         invocation.out().append("Saved the state at index " + Long.toUnsignedString(header.getIndex()) + ": "
                 + header.getNodes() + " nodes, " + header.getServices() + " services, " + header.getTasks()
                 + " tasks.\n");
         invocation.out().flush();
-        if (passphrase.isEmpty()) {
-            invocation.err()
-                    .append("mure: " + file
-                            + " contains the cluster's private key and join tokens unencrypted: protect it like a"
-                            + " key, or encrypt it with --passphrase-file\n");
-        }
         recordTime(invocation);
         return ExitCode.OK;
     }
@@ -118,20 +118,37 @@ final class SwarmBackup implements Command {
         return file;
     }
 
-    private Optional<Passphrase> passphrase(Flags flags) {
-        String passphraseFile = flags.value("--passphrase-file");
-        boolean interactive = flags.isSet("--passphrase");
-        if (passphraseFile != null && interactive) {
-            throw new CliUsageException("--passphrase and --passphrase-file can't be used together");
+    /** Returns empty only for {@code --plaintext}. */
+    private Optional<Passphrase> passphrase(Invocation invocation) {
+        Flags flags = invocation.flags();
+        String file = flags.value("--passphrase-file");
+        if (Stream.of(file != null, flags.isSet("--passphrase"), flags.isSet("--plaintext")).filter(given -> given)
+                .count() > 1) {
+            throw new CliUsageException("give only one of --passphrase, --passphrase-file and --plaintext");
+        }
+        if (flags.isSet("--plaintext")) {
+            return Optional.empty();
         }
         try {
-            if (passphraseFile != null) {
-                return Optional.of(Passphrase.ofFile(Path.of(passphraseFile)));
-            }
-            return interactive ? Optional.of(Passphrase.promptForNew(prompt)) : Optional.empty();
+            return Optional.of(file != null
+                    ? Passphrase.ofFile(Path.of(file))
+                    : Passphrase.promptForNew(prompt).orElseThrow(() -> refuse(invocation)));
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Tells the cluster too, because nobody may read the errors of a cron job. */
+    private static CommandException refuse(Invocation invocation) {
+        try {
+            invocation.client().call(
+                    RecordRefusedBackupRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),
+                    RecordRefusedBackupResponse.getDefaultInstance());
+        } catch (CommandException e) {
+            invocation.warn(List.of("'mure explain' may not report the missing backup: " + e.getMessage()));
+        }
+        return new CommandException(ExitCode.FAILURE, "no backup was taken, because it has no passphrase: add"
+                + " --passphrase-file FILE, use a terminal, or add --plaintext to store all secrets unencrypted");
     }
 
     private BackupHeader save(Invocation invocation, Path file, Optional<Passphrase> passphrase) {

@@ -11,6 +11,7 @@ import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
+import dev.mure.v1.RecordRefusedBackupResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -31,15 +32,12 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
-    void savesTheWholeStreamAndWarnsThatItIsUnencrypted() throws IOException {
+    void savesTheWholeStreamInPlaintextOnRequest() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the "), chunk("state")), "{}"));
         Path file = directory.resolve("b");
-        CliRun run = mure("swarm", "backup", file.toString());
+        CliRun run = mure("swarm", "backup", "--plaintext", file.toString());
         assertThat(run).isEqualTo(new CliRun(ExitCode.OK,
-                "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
-                "mure: " + file
-                        + " contains the cluster's private key and join tokens unencrypted: protect it like a key,"
-                        + " or encrypt it with --passphrase-file\n"));
+                "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n", ""));
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
         assertThat(files()).containsExactly("b", "mure.sock");
     }
@@ -56,18 +54,45 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
+    void withoutAPassphraseItWritesNothingAndTellsTheCluster() throws IOException {
+        manager.respond("RecordRefusedBackup", StubHttpManager.ok(RecordRefusedBackupResponse.getDefaultInstance()));
+        Path file = Files.writeString(directory.resolve("b"), "old");
+
+        assertThat(mure("swarm", "backup", "--force", file.toString())).isEqualTo(new CliRun(ExitCode.FAILURE, "",
+                "mure: no backup was taken, because it has no passphrase: add --passphrase-file FILE, use a terminal,"
+                        + " or add --plaintext to store all secrets unencrypted\n"));
+
+        assertThat(file).hasContent("old");
+        assertThat(files()).containsExactly("b", "mure.sock");
+        assertThat(manager.requests()).extracting(StubHttpManager.Request::method)
+                .containsExactly("RecordRefusedBackup");
+    }
+
+    @Test
+    void saysSoIfTheClusterCannotRecordTheRefusal() throws IOException {
+        manager.respond("RecordRefusedBackup", StubHttpManager.error(400, "failed_precondition", "not now"));
+
+        CliRun run = mure("swarm", "backup", directory.resolve("b").toString());
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).contains("'mure explain' may not report the missing backup: not now",
+                "no backup was taken");
+        assertThat(files()).containsExactly("mure.sock");
+    }
+
+    @Test
     void restartsWhenTheStreamBreaks() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("hal")), ""))
                 .respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the state")), "{}"));
         Path file = directory.resolve("b");
-        assertThat(mure("swarm", "backup", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(mure("swarm", "backup", "--plaintext", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
     }
 
     @Test
     void leavesNoFileIfNoStreamCompletes() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("hal")), ""));
-        CliRun run = mure("swarm", "backup", directory.resolve("b").toString());
+        CliRun run = mure("swarm", "backup", "--plaintext", directory.resolve("b").toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(run.err()).startsWith("mure: no manager at ").contains("sent the complete state within 30 seconds")
                 .hasLineCount(1);
@@ -82,9 +107,9 @@ class SwarmBackupTest extends TestWithManager {
                 .respond("BackUpCluster", StubHttpManager.stream(List.of(),
                         "{\"error\":{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\",\"details\":"
                                 + "[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}}"));
-        assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
+        assertThat(mure("swarm", "backup", "--plaintext", directory.resolve("b").toString()))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: this manager is already serving 4 backups\n"));
-        assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
+        assertThat(mure("swarm", "backup", "--plaintext", directory.resolve("b").toString()))
                 .isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: 2 of 3 managers are unreachable\n"));
         assertThat(manager.requests()).hasSize(2);
     }
@@ -93,11 +118,11 @@ class SwarmBackupTest extends TestWithManager {
     void doesNotReplaceAFileUnlessForced() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("new")), "{}"));
         Path file = Files.writeString(directory.resolve("b"), "old");
-        assertThat(mure("swarm", "backup", file.toString()))
+        assertThat(mure("swarm", "backup", "--plaintext", file.toString()))
                 .isEqualTo(
                         new CliRun(ExitCode.FAILURE, "", "mure: " + file + " already exists: --force overwrites it\n"));
         assertThat(file).hasContent("old");
-        assertThat(mure("swarm", "backup", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(mure("swarm", "backup", "--plaintext", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("new");
     }
 
@@ -112,8 +137,8 @@ class SwarmBackupTest extends TestWithManager {
                 "mure: --passphrase-file " + shortPassphrase + ": a passphrase must have at least 8 characters\n");
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())
                 .isEqualTo(ExitCode.WRONG_USAGE);
-        assertThat(mure("swarm", "backup", "--passphrase", file).err()).isEqualTo(
-                "mure: --passphrase needs a terminal, and there is none: use --passphrase-file\n");
+        assertThat(mure("swarm", "backup", "--plaintext", "--passphrase-file", "x", file).exitCode())
+                .isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(manager.requests()).isEmpty();
     }
 
@@ -121,7 +146,7 @@ class SwarmBackupTest extends TestWithManager {
     void reportsAnUnwritableFile() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("state")), "{}"));
         Path file = directory.resolve("nosuch").resolve("b");
-        CliRun run = mure("swarm", "backup", file.toString());
+        CliRun run = mure("swarm", "backup", "--plaintext", file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).isEqualTo("mure: " + file + " can't be written: its directory does not exist\n");
         assertThat(manager.requests()).extracting(StubHttpManager.Request::method).containsExactly("BackUpCluster");
@@ -133,7 +158,7 @@ class SwarmBackupTest extends TestWithManager {
                 .respond("RecordClusterBackup", StubHttpManager.error(400, "failed_precondition", "not now"));
         Path file = directory.resolve("b");
 
-        CliRun run = mure("swarm", "backup", file.toString());
+        CliRun run = mure("swarm", "backup", "--plaintext", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err()).endsWith("the backup is complete, but the metrics may not show its time: not now\n");

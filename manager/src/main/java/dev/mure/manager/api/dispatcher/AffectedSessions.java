@@ -86,7 +86,8 @@ final class AffectedSessions {
     private static Optional<Cluster> settings(ClusterState state) {
         return state.cluster().map(cluster -> cluster.toBuilder().clearMeta().clearLeaderSinceClockMillis()
                 .clearHistory().clearEncryption().clearAgentsAwaitedUntilClockMillis().clearRemovedNodes()
-                .clearColdStartClockMillis().clearClientCertificates().clearSettledRoutes().clearBackedUpAt().build());
+                .clearColdStartClockMillis().clearClientCertificates().clearSettledRoutes().clearBackedUpAt()
+                .clearBackupRefusedAt().build());
     }
 
     private static String managerAddress(ClusterState state, String nodeId) {

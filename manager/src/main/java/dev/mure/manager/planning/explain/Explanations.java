@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.planning.explain.cluster.ClusterBackupCauses;
 import dev.mure.manager.planning.explain.cluster.ContainedFailureCauses;
 import dev.mure.manager.planning.explain.cluster.DeployCertificateCauses;
 import dev.mure.manager.planning.explain.cluster.ManagerCauses;
@@ -108,6 +109,7 @@ public final class Explanations {
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
         QuotaCauses.ofCluster(state).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
+        ClusterBackupCauses.of(state).ifPresent(cause -> findings.add(Finding.ofCluster(cause)));
         findings.addAll(ReceiverCauses.find(state, nowMillis));
         ContainedFailureCauses.ofNamedObjects(state, managers).forEach(cause -> findings.add(Finding.ofCluster(cause)));
         new SmallNetworks(state).find().forEach(cause -> findings.add(Finding.ofCluster(cause)));

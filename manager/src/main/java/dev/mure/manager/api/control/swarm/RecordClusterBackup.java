@@ -20,7 +20,7 @@ final class RecordClusterBackup implements Decision<RecordClusterBackupResponse>
     public DecisionResult<RecordClusterBackupResponse> decide(ClusterState pending, long nowMillis)
             throws RejectedException {
         Cluster.Builder cluster = ClusterAuthority.of(pending).cluster().toBuilder();
-        cluster.setBackedUpAt(StateTime.wallTime(pending, nowMillis));
+        cluster.setBackedUpAt(StateTime.wallTime(pending, nowMillis)).clearBackupRefusedAt();
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutCluster(cluster).build());
         return new DecisionResult<>(mutations, Optional.empty(),
                 RecordClusterBackupResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());

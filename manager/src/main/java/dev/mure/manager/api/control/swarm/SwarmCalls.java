@@ -66,6 +66,7 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
         methods.add(ControlGrpc.getBackUpClusterMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> backups.open((ServerCallStreamObserver<BackUpClusterResponse>) out)));
         methods.write(ControlGrpc.getRecordClusterBackupMethod(), _ -> new RecordClusterBackup());
+        methods.write(ControlGrpc.getRecordRefusedBackupMethod(), _ -> new RecordRefusedBackup());
     }
 
     private static Cluster.Builder redact(Cluster cluster, boolean forDocker) {

@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum ProblemKind {
     // Problems of the managers.
     QUORUM_LOST, NO_LEADER, HISTORY_LOST, STATES_DIFFER, MANAGER_SILENT, MANAGER_STALLED, MANAGER_MOVED,
-    ROOT_OUT_OF_TIME, STATE_QUOTA, HEAP_TOO_SMALL,
+    ROOT_OUT_OF_TIME, STATE_QUOTA, HEAP_TOO_SMALL, CLUSTER_BACKUP_REFUSED,
     // Bugs that the leader contains.
     PLANNER_SKIPPED, STACK_SKIPPED,
     // A change does not fit into a log entry.

@@ -41,6 +41,7 @@ public final class SpecJson {
     private static final String CONTAINER = "ContainerSpec";
     private static final String NETWORKS = "Networks";
     private static final List<String> IMAGE = List.of(TASK, CONTAINER, "Image");
+    private static final List<String> ENV = List.of(TASK, CONTAINER, "Env");
     private static final List<String> PRIVILEGES = List.of(TASK, CONTAINER, DockerPrivileges.FIELD);
     private static final List<String> RESOURCES = List.of(TASK, "Resources");
     /** Swarm fills in these fields when it stores a spec. */
@@ -93,6 +94,11 @@ public final class SpecJson {
     /** True if the field belongs to the task template, and therefore to a revision. */
     public static boolean isTaskField(SentField field) {
         return field.getPathList().indexOf(TASK) == 0;
+    }
+
+    /** True if the field is the container's {@code Env}, or an object around it. */
+    public static boolean mayHoldVariables(SentField field) {
+        return Collections.indexOfSubList(ENV, field.getPathList()) == 0;
     }
 
     /** True if the field is the container's {@code Privileges}, or a part of them. */

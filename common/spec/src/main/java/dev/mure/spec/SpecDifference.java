@@ -34,7 +34,19 @@ public final class SpecDifference {
 
     private SpecDifference() {}
 
+    /** Returns the differences, with placeholders for the values of variables. */
     public static List<Difference> of(ServiceSpec before, ServiceSpec after) {
+        Map<String, Difference> visible = withValues(Variables.hideAll(before), Variables.hideAll(after)).stream()
+                .collect(Collectors.toMap(Difference::getField, difference -> difference, (first, _) -> first));
+        // A field that no longer differs has differed only in such a value.
+        return withValues(before, after).stream().map(Difference::getField)
+                .map(field -> visible.getOrDefault(field, Difference.newBuilder().setField(field)
+                        .setBefore(Variables.PLACEHOLDER).setAfter(Variables.PLACEHOLDER).build()))
+                .toList();
+    }
+
+    /** Returns the differences, including the values of variables, for a user who has asked for them. */
+    public static List<Difference> withValues(ServiceSpec before, ServiceSpec after) {
         SpecDifference difference = new SpecDifference();
         difference.compare("", withEndpointMode(before), withEndpointMode(after));
         return List.copyOf(difference.differences);
@@ -50,6 +62,10 @@ public final class SpecDifference {
 
     /** Formats a difference as a human-readable line, with short image digests. */
     public static String format(Difference difference) {
+        if (List.of(difference.getBefore(), difference.getAfter()).contains(Variables.PLACEHOLDER)) {
+            return difference.getField() + ": "
+                    + (!difference.hasBefore() ? "added" : difference.hasAfter() ? "changed" : "removed");
+        }
         UnaryOperator<String> shown =
                 DIGEST_FIELDS.contains(difference.getField()) ? ReleaseText::shortDigest : UnaryOperator.identity();
         return difference.getField() + ": " + (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)

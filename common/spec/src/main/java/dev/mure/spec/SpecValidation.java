@@ -73,6 +73,10 @@ public final class SpecValidation {
             checkSchedule(spec, problems);
         }
         checkJobTimeout(spec, problems.field("job_timeout", "job-timeout"));
+        Variables.ALL.in(spec).filter(Variables::isHidden).forEach(variable -> problems.field("task").field("container")
+                .field("env", "env").fail(quote(Variables.name(variable)) + " has the placeholder "
+                        + Variables.PLACEHOLDER
+                        + ", which read-only operators get: give it its value, or let an admin export the spec"));
         ExampleTask example = ExampleTask.of(spec);
         example.unrendered().forEach(line -> problems.warnIf(true, line));
         TaskSpecValidation.check(example.spec(), problems.field("task"));
@@ -209,11 +213,18 @@ public final class SpecValidation {
                 try {
                     return TaskTemplate.isTemplated(text) ? TaskTemplate.renderValue(text, task) : text;
                 } catch (IllegalArgumentException e) {
-                    warnings.add(quote(text) + " is left unexpanded: " + e.getMessage());
+                    warnings.add(describe(text, service) + " is left unexpanded: " + e.getMessage());
                     return text;
                 }
             });
             return new ExampleTask(rendered, List.copyOf(warnings));
+        }
+
+        /** Names a variable instead of quoting its value. */
+        private static String describe(String text, ServiceSpec service) {
+            return service.getTask().getContainer().getEnvList().stream()
+                    .filter(variable -> variable.equals(Variables.name(variable) + '=' + text)).findFirst()
+                    .map(variable -> "the variable " + quote(Variables.name(variable))).orElse(quote(text));
         }
     }
 }

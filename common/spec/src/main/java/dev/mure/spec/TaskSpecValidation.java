@@ -79,10 +79,7 @@ final class TaskSpecValidation {
 
     private static void checkContainer(ContainerSpec container, ProblemCollector problems) {
         checkImage(container.getImage(), problems);
-        for (String variable : container.getEnvList()) {
-            problems.field("env", "env").require(variable.indexOf('=') > 0,
-                    quote(variable) + " is not of the form KEY=value");
-        }
+        checkVariables(container.getEnvList(), problems.field("env", "env"));
         String dir = container.getDir();
         problems.field("dir", "dir").require(dir.isEmpty() || dir.startsWith("/"),
                 quote(dir) + " must be an absolute path");
@@ -117,12 +114,23 @@ final class TaskSpecValidation {
     /** Rejects NUL characters in all string fields of the container. */
     private static void checkStrings(ContainerSpec container, ProblemCollector problems) {
         for (FieldDescriptor field : ContainerSpec.getDescriptor().getFields()) {
-            if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
+            if (field.getJavaType() == FieldDescriptor.JavaType.STRING
+                    && field.getNumber() != ContainerSpec.ENV_FIELD_NUMBER) {
                 Object value = container.getField(field);
                 List<?> strings = value instanceof List<?> list ? list : List.of(value);
                 problems.field(field.getName(), field.getName().replace('_', '-'))
                         .checkNoNul(strings.stream().map(String.class::cast).toList());
             }
+        }
+    }
+
+    /** The messages quote no value. */
+    private static void checkVariables(List<String> variables, ProblemCollector problems) {
+        for (String variable : variables) {
+            String name = quote(Variables.name(variable));
+            problems.require(variable.contains("="), name + " is not of the form KEY=value");
+            problems.require(!variable.startsWith("="), "an entry without a name is not of the form KEY=value");
+            problems.require(variable.indexOf('\0') < 0, name + " holds a NUL character");
         }
     }
 

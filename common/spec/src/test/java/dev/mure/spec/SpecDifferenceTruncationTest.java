@@ -23,7 +23,7 @@ class SpecDifferenceTruncationTest {
     }
 
     private static String differenceLine(String before, String after) {
-        return SpecDifference.format(SpecDifference.of(specWithEnv(before), specWithEnv(after)).getFirst());
+        return SpecDifference.format(SpecDifference.withValues(specWithEnv(before), specWithEnv(after)).getFirst());
     }
 
     private static ServiceSpec specWithEnv(String value) {

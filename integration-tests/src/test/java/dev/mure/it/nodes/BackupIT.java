@@ -12,6 +12,7 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.internal.TestDirectory;
 import dev.mure.v1.CertificateRole;
@@ -20,6 +21,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -118,6 +120,25 @@ class BackupIT {
         for (String service : List.of("kept", "undone", "rolled")) {
             cluster.control().remove(service);
         }
+    }
+
+    @Test
+    void aBackupWithoutAPassphraseIsReportedUntilOneIsTypedInATerminal() throws IOException {
+        MureCli mure = ensureThreeManagers().cli();
+        mure.withInput("hunter2").run("secret", "create", "typed", "-").succeeded();
+        Path file = dir.resolve("backup");
+
+        assertThat(mure.run("swarm", "backup", file.toString()).exitCode()).isEqualTo(FAILURE);
+        assertThat(file).doesNotExist();
+        assertThat(mure.run("explain").out()).contains("'mure swarm backup' had no passphrase");
+
+        mure.type("printf 'correct horse\\ncorrect horse\\n' | script -qec 'mure swarm backup " + file + "' /dev/null")
+                .succeeded();
+        assertThat(mure.run("explain").out()).doesNotContain("passphrase");
+        Path passphrase = Files.writeString(dir.resolve("passphrase"), "correct horse\n");
+        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1)).doesNotContain("hunter2");
+        mure.run("manager", "restore", "--check", "--passphrase-file", passphrase.toString(), file.toString())
+                .succeeded();
     }
 
     @Test

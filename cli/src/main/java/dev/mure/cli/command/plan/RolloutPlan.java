@@ -23,6 +23,7 @@ public final class RolloutPlan {
      * @param service the service name as the user typed it
      */
     public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
+        request.setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES));
         PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
         invocation.warn(plan.getWarningsList());
         invocation.warn(plan.getStackRollback().getWarningsList());

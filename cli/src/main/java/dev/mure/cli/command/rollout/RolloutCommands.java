@@ -6,6 +6,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.command.stack.StackFollower;
@@ -138,7 +139,7 @@ public final class RolloutCommands implements CommandGroup {
                     .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the last revision that worked.", "",
                             "Uses the service's rollback policy; 'rollout watch' shows the progress. During a"
                                     + " deployment, the whole stack is rolled back.")
-                    .flag("--plan", RolloutPlan.HELP).build();
+                    .flag("--plan", RolloutPlan.HELP).flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP).build();
         }
 
         @Override
@@ -146,7 +147,7 @@ public final class RolloutCommands implements CommandGroup {
             String service = invocation.flags().onlyArgument("SERVICE");
             ControlRolloutRequest.Builder abort =
                     ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance());
-            if (invocation.flags().isSet("--plan")) {
+            if (PlanFlags.isPlan(invocation.flags())) {
                 return RolloutControlCommand.plan(invocation, service, abort);
             }
             ControlRolloutResponse response = RolloutControlCommand.send(invocation, service, abort);

@@ -5,6 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.outcome.UpdateGoals;
@@ -30,6 +31,7 @@ final class ServiceRollback implements Command {
                         "Never undo a 'secret update' or 'config update'. The default target is then the last good"
                                 + " release, even if such an update was the last change.")
                 .flag("--plan", RolloutPlan.HELP)
+                .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -51,7 +53,7 @@ final class ServiceRollback implements Command {
         RollbackServiceRequest.Builder request =
                 RollbackServiceRequest.newBuilder().setService(service).setToRevision(toRevision)
                         .setKeepContent(keepContent);
-        if (invocation.flags().isSet("--plan")) {
+        if (PlanFlags.isPlan(invocation.flags())) {
             return RolloutPlan.show(invocation, service, PlanRolloutRequest.newBuilder().setRollback(request));
         }
         RollbackServiceResponse response = invocation.client()

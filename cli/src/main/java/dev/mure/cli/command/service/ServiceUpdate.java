@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.command.follow.ChangeFollower;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.command.service.flags.KnownNetworks;
@@ -47,6 +48,7 @@ final class ServiceUpdate implements Command {
                 .flag("--plan",
                         "Dry run: show what would change, in which waves, how long it would take and what would"
                                 + " block it. Exits with 1 if there are blockers.")
+                .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
         SpecTable.LISTS.forEach(list -> list.declareForUpdate(specs.group(SpecTable.group(list))));
         return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(specs.group("")))).build();
@@ -57,7 +59,7 @@ final class ServiceUpdate implements Command {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
-            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan")) {
+            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.SHOW_VALUES)) {
                 throw new CliUsageException("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0, false);
@@ -83,8 +85,8 @@ final class ServiceUpdate implements Command {
                         request.getSpec().getTask().getContainer().getImage()).ifPresent(request::setRegistryLogin);
             }
         };
-        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", "--if-revision");
-        if (flags.isSet("--plan")) {
+        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.SHOW_VALUES, "--if-revision");
+        if (PlanFlags.isPlan(flags)) {
             ServiceUpdater.PreparedUpdate planned = ServiceUpdater.prepare(invocation, service, change, ifRevision);
             SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
             PlanUpdateResponse plan = showPlan(invocation, service, planned, resumes);
@@ -113,7 +115,7 @@ final class ServiceUpdate implements Command {
         UpdateServiceRequest request = resumes ? planned.request() : planned.keepingPause();
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
-                : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(request).build(),
+                : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(request).setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES)).build(),
                         PlanUpdateResponse.getDefaultInstance(),
                         ControlClient.imageLookupTime(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());

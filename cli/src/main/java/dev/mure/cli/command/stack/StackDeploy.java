@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.image.StackImages;
 import dev.mure.cli.command.image.StackImages.BuiltStack;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.connect.ControlApiException;
@@ -84,6 +85,7 @@ final class StackDeploy implements Command {
                 .flag(BUILD, "Build the services that have 'build' with your docker, and send their images to the"
                         + " cluster. With --plan, the images are built but not sent.")
                 .flag("--plan", "Dry run: show what is new, changed, unchanged and gone, and why.")
+                .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .flag("--prune",
                         "Remove services that are no longer in any file. Services of inactive profiles are kept.")
                 .value(RESOLVE_IMAGE, "WHEN",
@@ -96,6 +98,7 @@ final class StackDeploy implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
+        boolean isPlan = PlanFlags.isPlan(flags);
         ImageChoice choice = imageChoice(flags);
         String message = MessageFlag.value(flags);
         boolean restricted = invocation.usesDeployCertificate();
@@ -109,6 +112,7 @@ final class StackDeploy implements Command {
                 .addAllEnvFileLines(application.project().envFileLines(application.stack().getName()))
                 .setPrune(flags.isSet("--prune"))
                 .setImageChoice(choice)
+                .setShowValues(flags.isSet(PlanFlags.SHOW_VALUES))
                 .setMessage(message);
         if (!restricted) {
             RelativeMountCheck.run(invocation, application.project().relativeMounts(application.stack()));
@@ -120,7 +124,7 @@ final class StackDeploy implements Command {
                     ? new BuiltStack(request.getStack(), List.of())
                     : buildImages(invocation, application.builds(), request.build());
             request.setStack(built.stack());
-            return flags.isSet("--plan")
+            return isPlan
                     ? plan(invocation, application,
                             PlanStackRequest.newBuilder().setDeployment(request).addAllPushes(built.pushes()).build())
                     : deploy(invocation, application, request);

@@ -40,6 +40,28 @@ class PlanFlagTest extends TestWithManager {
         assertThat(manager.bodies("RollbackService")).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"rollout abort", "service rollback", "service update --rollback"})
+    void asksForTheValuesOfVariablesOnlyOnRequest(String command) throws IOException {
+        manager.respond("PlanRollout", PlanUpdateResponse.getDefaultInstance());
+
+        assertThat(mure((command + " --plan web").split(" ")).exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(mure((command + " --plan --show-values web").split(" ")).exitCode()).isEqualTo(ExitCode.OK);
+
+        assertThat(PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getFirst()).getShowValues()).isFalse();
+        assertThat(PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getLast()).getShowValues()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rollout abort", "service rollback", "service update --force", "stack deploy"})
+    void showingValuesWithoutAPlanChangesNothing(String command) {
+        CliRun run = mure((command + " --show-values web").split(" "));
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run.err()).startsWith("mure: --show-values needs --plan");
+        assertThat(manager.requests()).isEmpty();
+    }
+
     @Test
     void showsTheSlotsThatRemainAfterAStep() {
         PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder().setEffect(Effect.RESUMED).setRevision(2)

@@ -23,6 +23,7 @@ import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusException;
 import io.grpc.stub.ServerCalls;
@@ -86,7 +87,7 @@ public final class ControlMethods {
         for (MethodGroup group : groups) {
             group.addTo(methods);
         }
-        return methods.service.build();
+        return ServerInterceptors.intercept(methods.service.build(), new VariableMasking(reads::stale));
     }
 
     /** Binds a write. All attempts with the same request id have one outcome. */

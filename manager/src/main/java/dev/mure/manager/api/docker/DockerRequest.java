@@ -10,6 +10,7 @@ import com.google.gson.stream.JsonToken;
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.JsonObjectReader;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.node.Deadline;
@@ -37,13 +38,14 @@ import java.util.regex.Pattern;
  *
  * @param path the path segments, without the version
  * @param registryLogin the {@code X-Registry-Auth} header; empty if absent
+ * @param role the kind of caller, on which the content of responses depends
  * @param control a channel to the Control API that calls as this client
  * @param reservation the request's share of the memory for responses
  * @param pollState the polling state of the client's connection
  */
 public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
         String body,
-        Channel control, Reservation reservation, PollState pollState) {
+        Caller.Kind role, Channel control, Reservation reservation, PollState pollState) {
 
     /**
      * Maximum time to retry while the managers elect a leader, because a client that follows an update exits on the

@@ -46,7 +46,7 @@ final class LongPoll {
             // The first message is the current status. Any later message signals a change since the read below.
             long index = watch.read(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS).getIndex();
             // A stale read is enough: the local state is at least as new as the message just received.
-            DockerResponse.Document response = cache.get(request.query().toString(), index,
+            DockerResponse.Document response = cache.get(request.role() + " " + request.query(), index,
                     () -> supplier.get(Consistency.CONSISTENCY_STALE));
             request.reservation().settle(response.body().size());
             if (!request.pollState().recordAndCheckUnchanged(response) || !awaitChange(watch)) {

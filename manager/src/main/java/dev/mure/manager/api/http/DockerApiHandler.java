@@ -1,6 +1,7 @@
 package dev.mure.manager.api.http;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.docker.DockerApi;
@@ -158,10 +159,11 @@ public final class DockerApiHandler extends Handler.Abstract {
                     .withCause(e)
                     .asException();
         }
+        String body = new String(RequestBody.read(request, timeouts.body()), StandardCharsets.UTF_8);
+        Caller caller = authenticator.authenticateClusterWide(request, "Docker's API");
         return new DockerRequest(request.getMethod(), segments, query,
                 Objects.requireNonNullElse(request.getHeaders().get("X-Registry-Auth"), ""),
-                new String(RequestBody.read(request, timeouts.body()), StandardCharsets.UTF_8),
-                inProcess.forCaller(authenticator.authenticateClusterWide(request, "Docker's API"), reservation),
+                body, caller.kind(), inProcess.forCaller(caller, reservation),
                 reservation,
                 pollState(request));
     }

@@ -13,10 +13,14 @@ import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Computes the changes that an update makes, field by field. */
-public final class UpdateDifferences {
+/**
+ * Computes the changes that an update makes, field by field.
+ *
+ * @param showValues true only if the user has asked for the values of variables
+ */
+public record UpdateDifferences(boolean showValues) {
 
-    private UpdateDifferences() {}
+    public static final UpdateDifferences WITHOUT_VALUES = new UpdateDifferences(false);
 
     /**
      * Returns the differences of an update as human-readable lines.
@@ -24,7 +28,7 @@ public final class UpdateDifferences {
      * @param requested the new spec, with the ids of its secrets, configs and networks
      * @param mutations the update's mutations
      */
-    public static List<String> asLines(ClusterState state, Service service, ServiceSpec requested,
+    public List<String> asLines(ClusterState state, Service service, ServiceSpec requested,
             List<Mutation> mutations) {
         String before = currentDigest(state, service);
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
@@ -36,7 +40,7 @@ public final class UpdateDifferences {
     }
 
     /** Returns the differences of an update as structured data. */
-    public static List<Difference> asData(ClusterState state, Service service, ServiceSpec requested,
+    public List<Difference> asData(ClusterState state, Service service, ServiceSpec requested,
             List<Mutation> mutations) {
         return Stream.concat(specDifferences(state, service, requested),
                 withMovedTag(mutations)
@@ -45,11 +49,11 @@ public final class UpdateDifferences {
     }
 
     /** Returns the differences between two revisions of a service; either may be the older one. */
-    public static List<Difference> between(ClusterState state, Revision from, Revision to) {
+    public List<Difference> between(ClusterState state, Revision from, Revision to) {
         boolean digestChanged = (from.getTagMoved() || to.getTagMoved())
                 && !from.getImageDigest().equals(to.getImageDigest())
                 && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
-        return Stream.concat(SpecDifference.of(specWithNames(state, from), specWithNames(state, to)).stream(),
+        return Stream.concat(compare(specWithNames(state, from), specWithNames(state, to)),
                 digestChanged
                         ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest()))
                         : Stream.empty())
@@ -63,10 +67,14 @@ public final class UpdateDifferences {
                 .setEndpoint(TargetPorts.of(revision).applyTo(service.getEndpoint())).build());
     }
 
-    private static Stream<Difference> specDifferences(ClusterState state, Service service, ServiceSpec requested) {
+    private Stream<Difference> specDifferences(ClusterState state, Service service, ServiceSpec requested) {
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(state).spec(service));
-        return SpecDifference.of(PinnedNetworks.withNames(state, before),
-                PinnedNetworks.withNames(state, SpecDefaults.complete(requested, before))).stream();
+        return compare(PinnedNetworks.withNames(state, before),
+                PinnedNetworks.withNames(state, SpecDefaults.complete(requested, before)));
+    }
+
+    private Stream<Difference> compare(ServiceSpec before, ServiceSpec after) {
+        return (showValues ? SpecDifference.withValues(before, after) : SpecDifference.of(before, after)).stream();
     }
 
     /**

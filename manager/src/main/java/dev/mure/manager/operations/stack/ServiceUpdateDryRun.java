@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  *
  * @param warnings receives the warnings about the service
  */
-record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<List<String>> warnings) {
+record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDifferences differences, Consumer<List<String>> warnings) {
 
     /** Completes the step's next version, and returns true if the service has to be updated. */
     boolean run(StackStep.Builder step, StackChange.Builder change) throws RejectedException {
@@ -62,8 +62,8 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
         if (abandoned) {
             change.addDifferences("its last run did not complete");
         }
-        List<String> differences = UpdateDifferences.asLines(before, service, stored, updated.mutations());
-        change.addAllDifferences(differences);
+        List<String> lines = differences.asLines(before, service, stored, updated.mutations());
+        change.addAllDifferences(lines);
         new ScaleDown(dryRun.state(), after).plan().ifPresent(change::setRemovedSlots);
         boolean stopsTasks = !next.getKeepsTasks()
                 || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
@@ -77,7 +77,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
         List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), oldSpec, stored);
         if (!overwritten.isEmpty()) {
             warnings.accept(List.of("the deployment overwrites what was changed by hand: "
-                    + overwritten.stream().map(path -> describe(path, differences))
+                    + overwritten.stream().map(path -> describe(path, lines))
                             .collect(Collectors.joining(", "))));
         }
         return abandoned || effect != Effect.UNCHANGED;
@@ -110,10 +110,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<
                 .getEffect() == Effect.UNCHANGED;
     }
 
-    /**
-     * Describes an overwritten setting. Omits the values of environment variables, because they often hold passwords
-     * and a deployment's output ends up in CI logs.
-     */
+    /** Describes an overwritten setting. A variable gets only its name. */
     private static String describe(String path, List<String> differences) {
         if (ManualChanges.isContent(path)) {
             return "the content of " + path;

@@ -140,9 +140,10 @@ final class StackPlanBuilder {
         }
 
         List<StackStep> planned = new ArrayList<>();
+        UpdateDifferences differences = new UpdateDifferences(request.getShowValues());
         for (StackStep draft : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
             try {
-                planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive));
+                planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive, differences));
                 RawVariables.requireKept(transaction.state(), draft, request.getEnvFileLinesList());
             } catch (RejectedException rejection) {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
@@ -222,7 +223,7 @@ final class StackPlanBuilder {
                 consumers);
         response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
                 .setReason(usageReason(consumer.get()))
-                .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),
+                .addAllDifferences(UpdateDifferences.WITHOUT_VALUES.asLines(before, consumer.get(),
                         consumers.withCurrentVersions(new ServiceViews(before).spec(consumer.get())), List.of()));
         return draft.toBuilder().setProgress(Progress.WAITING).build();
     }
@@ -301,7 +302,7 @@ final class StackPlanBuilder {
         return order.steps();
     }
 
-    private StackStep planStep(String stack, StackStep draft, Set<String> inactive) throws RejectedException {
+    private StackStep planStep(String stack, StackStep draft, Set<String> inactive, UpdateDifferences differences) throws RejectedException {
         StackStep.Builder step = draft.toBuilder();
         ClusterState before = dryRun.state();
         int earlierMutations = dryRun.mutations().size();
@@ -330,7 +331,7 @@ final class StackPlanBuilder {
             change.setEffect(Effect.CREATED);
             HostAccess.settings(step.getNext().getSpec().getTask())
                     .forEach(setting -> change.addDifferences("host access: " + setting));
-        } else if (planUpdate(stack, step, current.get(), change)) {
+        } else if (planUpdate(stack, step, current.get(), change, differences)) {
             change.setEffect(Effect.CHANGED);
         } else {
             return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
@@ -345,7 +346,7 @@ final class StackPlanBuilder {
         return step.setProgress(Progress.WAITING).build();
     }
 
-    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change)
+    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change, UpdateDifferences differences)
             throws RejectedException {
         if (!StackLabel.belongsTo(current.getLabelsList(), stack)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "exists and belongs to "
@@ -360,7 +361,7 @@ final class StackPlanBuilder {
                     .ifPresent(revision -> keepImage(revision, step.getNextBuilder()));
         }
         boolean hasChanges =
-                new ServiceUpdateDryRun(dryRun, current, lines -> warn(step, lines)).run(step, change);
+                new ServiceUpdateDryRun(dryRun, current, differences, lines -> warn(step, lines)).run(step, change);
 
         // New registry credentials do not change the service, and are not rolled back.
         RequestLogin login = ServiceChanges.login(step.getNext());

@@ -229,7 +229,7 @@ class DashboardCallsTest extends ControlApiFixture {
             spec.getContainerBuilder().setImage("v2").addEnv("MODE=fast");
             return spec;
         }));
-        assertThat(control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").build())
+        assertThat(control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").setShowValues(true).build())
                 .getRevisionsList()).extracting(RevisionView::getPrevious, RevisionView::getChangesList)
                 .containsExactly(tuple(1L, List.of(
                         Difference.newBuilder().setField("task.container.image").setBefore("v1").setAfter("v2").build(),

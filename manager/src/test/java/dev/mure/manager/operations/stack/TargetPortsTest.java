@@ -141,7 +141,7 @@ class TargetPortsTest {
 
         shop.advance(30);
         assertThat(differingTargets()).containsExactly("", "");
-        assertThat(UpdateDifferences.between(shop.state(), revision(2), revision(1)).stream()
+        assertThat(UpdateDifferences.WITHOUT_VALUES.between(shop.state(), revision(2), revision(1)).stream()
                 .map(SpecDifference::format)).anyMatch(line -> line.contains("a.test"));
 
         rollBack(0);

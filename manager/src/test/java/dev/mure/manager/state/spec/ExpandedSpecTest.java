@@ -119,7 +119,7 @@ class ExpandedSpecTest {
         ExampleTask example = ExampleTask.of(spec);
         assertThat(example.spec()).isEqualTo(spec.getTask());
         assertThat(example.unrendered()).singleElement().asString()
-                .startsWith('"' + value + "\" is left unexpanded: " + reason);
+                .startsWith("the variable \"A\" is left unexpanded: " + reason).doesNotContain(value);
     }
 
     @Test

@@ -14,11 +14,13 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the formatting of the difference between two specs. */
@@ -102,7 +104,7 @@ class SpecDifferenceTest {
     @ParameterizedTest
     @MethodSource("changes")
     void showsTheOldAndNewValue(ServiceSpec after, String line) {
-        assertThat(SpecDifference.of(before(), after)).map(SpecDifference::format).containsExactly(line);
+        assertThat(SpecDifference.withValues(before(), after)).map(SpecDifference::format).containsExactly(line);
     }
 
     @Test
@@ -116,8 +118,29 @@ class SpecDifferenceTest {
         original.getTaskBuilder().getContainerBuilder().addEnv("A=1");
         ServiceSpec.Builder reordered = before().toBuilder();
         reordered.getTaskBuilder().getContainerBuilder().clearEnv().addEnv("A=1").addEnv("MODE=slow");
-        assertThat(SpecDifference.of(original.build(), reordered.build())).map(SpecDifference::format)
+        assertThat(SpecDifference.withValues(original.build(), reordered.build())).map(SpecDifference::format)
                 .containsExactly("task.container.env: MODE=slow A=1 -> A=1 MODE=slow");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            A=pw1       | A=pw2       | .A: changed
+            A=pw1       | A=          | .A: changed
+            A=pw1       | A=pw1 B=pw2 | .B: added
+            A=pw1 B=pw2 | A=pw1       | .B: removed
+            A=pw1 A=pw2 | A=pw3 A=pw2 | ': changed'
+            A=pw1 B=pw2 | B=pw2 A=pw1 | ': A=<hidden-by-mure> B=<hidden-by-mure> -> B=<hidden-by-mure> A=<hidden-by-mure>'
+            """)
+    void namesVariablesWithoutTheirValuesByDefault(String before, String after, String line) {
+        assertThat(SpecDifference.of(withVariables(before), withVariables(after))).singleElement()
+                .satisfies(difference -> assertThat(difference.toString()).doesNotContain("pw"))
+                .extracting(SpecDifference::format).isEqualTo("task.container.env" + line);
+    }
+
+    private static ServiceSpec withVariables(String variables) {
+        ServiceSpec.Builder spec = before().toBuilder();
+        spec.getTaskBuilder().getContainerBuilder().clearEnv().addAllEnv(List.of(variables.split(" ", -1)));
+        return spec.build();
     }
 
     private static ServiceSpec before() {

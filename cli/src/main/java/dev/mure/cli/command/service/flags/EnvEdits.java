@@ -84,7 +84,7 @@ final class EnvEdits {
     EnvEdits add(String flag, List<String> entries) {
         for (String entry : entries) {
             if (!EnvFile.isEntry(entry)) {
-                throw Flags.invalid(flag, entry, EnvFile.EXPECTED);
+                throw Flags.invalid(flag, entry.replaceFirst("(?s)=.+", "=…"), EnvFile.EXPECTED);
             }
             add(entry);
         }

@@ -100,7 +100,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
         methods.write(ControlGrpc.getUpdateServiceMethod(), request -> update(images.pin(request)));
         methods.write(ControlGrpc.getPatchServiceMethod(), patches);
-        methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(images.pin(request.getUpdate())));
+        methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(images.pin(request.getUpdate()), request.getShowValues()));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
         methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
@@ -112,7 +112,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.list(ControlGrpc.getListTasksMethod(),
                 (request, state) -> new TaskQuery(request).run(state, stateClock.getAsLong()));
         methods.list(ControlGrpc.getListRevisionsMethod(), (request, state) -> RevisionViews.of(state,
-                ObjectLookup.service(state, request.getService()),
+                ObjectLookup.service(state, request.getService()), new UpdateDifferences(request.getShowValues()),
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
         methods.list(ControlGrpc.getListRolloutsMethod(),
                 (request, state) -> new RolloutQuery(request).run(state, stateClock.getAsLong()));
@@ -169,7 +169,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     /** Builds the API views of a service's revisions, newest first. */
     private static final class RevisionViews {
 
-        static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page)
+        static ResultPage<RevisionView> of(ClusterState state, Service service, UpdateDifferences differences, ResultPage.PageRequest page)
                 throws RejectedException {
             Optional<Long> target = new RollbackTargets(state, service).manualTarget().map(Revision::getNumber);
             Map<Long, Long> running = state.tasksOfService(service.getId())
@@ -178,7 +178,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
             return ResultPage.of(state.revisionsOf(service.getId()).stream(),
                     revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
-                    revision -> viewWithChanges(state, revision)
+                    revision -> viewWithChanges(state, revision, differences)
                             .setRevision(revision.toBuilder().clearSentFields().clearFailureHistory().clearBindRecord())
                             .setRelease(Releases.of(state, revision))
                             .setCurrent(revision.getNumber() == service.getRevision())
@@ -188,7 +188,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     page);
         }
 
-        private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision) {
+        private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision, UpdateDifferences differences) {
             RevisionView.Builder view = RevisionView.newBuilder();
             RecurringFailures.totalsOf(TaskFailures.of(state, revision.getServiceId()), revision.getNumber())
                     .ifPresent(view::setFailures);
@@ -201,7 +201,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     .reduce((older, newer) -> newer)
                     .ifPresent(previous -> view.setPrevious(previous.getNumber())
                             .setRestart(CurrentSpec.differByRestart(previous, revision))
-                            .addAllChanges(UpdateDifferences.between(state, previous, revision)));
+                            .addAllChanges(differences.between(state, previous, revision)));
             return view;
         }
     }

@@ -55,31 +55,33 @@ final class UpdatePlans {
         this.updates = updates;
     }
 
-    PlanUpdateResponse plan(UpdateServiceRequest update)
+    PlanUpdateResponse plan(UpdateServiceRequest update, boolean showValues)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         DryRun<UpdateServiceResponse> dryRun =
                 forecaster.dryRun(Decision.prepare(() -> updates.decision(update)));
         UpdateServiceResponse response = dryRun.result().response();
         Service service = dryRun.state().service(response.getId()).orElseThrow();
         ServiceSpec requested = ResolvedSpec.of(dryRun.state(), response.getId(), update.getSpec());
+        UpdateDifferences differences = new UpdateDifferences(showValues);
         return forecast(dryRun, response.getId())
                 .setEffect(response.getEffect())
                 .setRevision(response.getRevision())
                 .addAllDifferences(
-                        UpdateDifferences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))
+                        differences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))
                 .addAllChanges(
-                        UpdateDifferences.asData(dryRun.state(), service, requested, dryRun.result().mutations()))
+                        differences.asData(dryRun.state(), service, requested, dryRun.result().mutations()))
                 .addAllWarnings(response.getWarningsList())
                 .build();
     }
 
     PlanUpdateResponse plan(PlanRolloutRequest request)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        UpdateDifferences differences = new UpdateDifferences(request.getShowValues());
         return switch (request.getChangeCase()) {
             case CONTROL -> {
                 DryRun<ControlRolloutResponse> dryRun = forecaster.dryRun(new ControlRollout(request.getControl()));
                 yield planControlAction(dryRun, dryRun.result().response().getServiceId(),
-                        dryRun.result().response().getRevision());
+                        dryRun.result().response().getRevision(), differences);
             }
             case ROLLBACK -> {
                 RollbackService rollback = new RollbackService(request.getRollback());
@@ -87,7 +89,7 @@ final class UpdatePlans {
                 RollbackServiceResponse response = dryRun.result().response();
                 Service service = dryRun.state().service(response.getId()).orElseThrow();
                 Optional<Revision> target = dryRun.state().revision(response.getId(), response.getRevision());
-                yield planControlAction(dryRun, response.getId(), response.getRevision()).toBuilder()
+                yield planControlAction(dryRun, response.getId(), response.getRevision(), differences).toBuilder()
                         .setPreviousRelease(
                                 target.flatMap(found -> rollback.previousRelease(dryRun.state(), service, found))
                                         .map(Revision::getNumber).orElse(0L))
@@ -101,7 +103,7 @@ final class UpdatePlans {
         };
     }
 
-    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision)
+    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision, UpdateDifferences differences)
             throws InterruptedException {
         ClusterState state = dryRun.state();
         Service service = state.service(serviceId).orElseThrow();
@@ -110,7 +112,7 @@ final class UpdatePlans {
         // A rollback that keeps rotated content creates its target.
         Revision target = after.revision(serviceId, revision).orElseThrow();
         List<Difference> changes =
-                UpdateDifferences.between(state, state.revision(serviceId, current).orElseThrow(), target);
+                differences.between(state, state.revision(serviceId, current).orElseThrow(), target);
         PlanUpdateResponse.Builder plan = forecast(dryRun, serviceId);
         StepEvaluator.stackFailedBy(after, service, dryRun.nowMillis())
                 .ifPresent(stack -> plan.setStackRollback(new StackRollbacks(after, stack).planAfterFailure(service)));

@@ -50,7 +50,7 @@ final class DeploymentChanges {
         Optional<Revision> to = history.revision(after);
         Set<String> fields = new LinkedHashSet<>();
         if (from.isPresent() && to.isPresent()) {
-            UpdateDifferences.between(history.state(), from.get(), to.get())
+            UpdateDifferences.WITHOUT_VALUES.between(history.state(), from.get(), to.get())
                     .forEach(change -> fields.add(describe(change)));
         } else if (before.getRevision() != after.getRevision()) {
             fields.add("revision " + before.getRevision() + " -> " + after.getRevision());

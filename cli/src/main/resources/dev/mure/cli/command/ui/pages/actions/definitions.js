@@ -48,7 +48,7 @@ const rolloutControl =
     command: () => ['rollout', verb, name],
     async plan(_, signal) {
       if (control.pause) return { content: html`<p>${text}</p>` };
-      const plan = await call('PlanRollout', { control: { service, ...control } }, signal);
+      const plan = await call('PlanRollout', { control: { service, ...control }, showValues: true }, signal);
       return { ...rolloutPlan(text ?? describeRollback(plan), plan), disabled: false };
     },
     run: (_, request) => call('ControlRollout', { request, service, ...control }),
@@ -77,7 +77,7 @@ function rollBack({ target: service, targetName: name = '', revision }) {
     command: () => ['service', 'rollback', ...(rollback.toRevision ? ['--to', rollback.toRevision] : []), name],
     async plan(_, signal) {
       const { request, plan, skipsRestart } = await planRollback({ service, toRevision: revision }, (planned) =>
-        call('PlanRollout', { rollback: planned }, signal),
+        call('PlanRollout', { rollback: planned, showValues: true }, signal),
       );
       rollback = request;
       const restart = skipsRestart ? 'The last change was only a restart, so this goes back to the previous release. ' : '';

@@ -58,10 +58,14 @@ export const DetailList = ({ details, sheet }) => html`
     ${details.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}
   </dl>`;
 
+/** The value of each variable for a read-only operator. */
+const PLACEHOLDER = '<hidden-by-mure>';
+
 /** Keeps a variable's value out of the page until it is clicked, because screens are shared. @param {{name: string, value: string}} props */
 export function Masked({ name, value }) {
   // Holds the value instead of a flag, so that a new value is masked again.
   const [shownValue, setShownValue] = useState(/** @type {string | undefined} */ (undefined));
+  if (value === PLACEHOLDER) return html`<span class="muted" title="Read-only operators get no values of variables">hidden</span>`;
   const isShown = shownValue === value;
   return html`
     <span class="masked">

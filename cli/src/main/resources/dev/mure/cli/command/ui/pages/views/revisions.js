@@ -42,7 +42,7 @@ function RecentRestarts({ views, summary, onShowLog }) {
 export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
   const { isAdmin, outage, openDialog } = useContext(AppContext);
   const { data } = useQuery(
-    (signal) => call('ListRevisions', { service: service.id, ...STALE }, signal),
+    (signal) => call('ListRevisions', { service: service.id, showValues: true, ...STALE }, signal),
     [service.revision, service.rollbackTarget, service.rollout?.state, JSON.stringify(summary.cells)],
   );
   return html`

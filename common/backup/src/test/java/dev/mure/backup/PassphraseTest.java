@@ -51,7 +51,8 @@ class PassphraseTest {
 
     @Test
     void promptsTwiceForANewPassphrase() {
-        assertThat(Passphrase.promptForNew(promptReturning("correct horse", "correct horse")).orElseThrow().deriveKey(SEAL))
+        assertThat(Passphrase.promptForNew(promptReturning("correct horse", "correct horse")).orElseThrow()
+                .deriveKey(SEAL))
                 .isEqualTo(Passphrase.promptForExisting(promptReturning("correct horse")).deriveKey(SEAL));
         assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("correct horse", "correct house")))
                 .hasMessage("the passphrases do not match");

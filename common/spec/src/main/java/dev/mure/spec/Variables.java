@@ -9,7 +9,8 @@ public final class Variables {
     public static final String PLACEHOLDER = "<hidden-by-mure>";
 
     /** The variables in any message: those of containers, and those of commands that run in them. */
-    public static final NestedLists<String> ALL = new NestedLists<>(String.class, field -> field.getName().equals("env"));
+    public static final NestedLists<String> ALL =
+            new NestedLists<>(String.class, field -> field.getName().equals("env"));
 
     private Variables() {}
 

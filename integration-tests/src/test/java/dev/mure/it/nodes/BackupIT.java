@@ -67,7 +67,8 @@ class BackupIT {
                 task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         Path file = dir.resolve("backup");
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "meanwhile")) {
-            assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", "--plaintext", file.toString()).succeeded())
+            assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", "--plaintext", file.toString())
+                    .succeeded())
                     .startsWith("Saved the state at index ");
             writes.assertNoneLost();
         }

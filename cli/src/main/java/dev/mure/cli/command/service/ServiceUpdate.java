@@ -115,9 +115,11 @@ final class ServiceUpdate implements Command {
         UpdateServiceRequest request = resumes ? planned.request() : planned.keepingPause();
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
-                : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(request).setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES)).build(),
-                        PlanUpdateResponse.getDefaultInstance(),
-                        ControlClient.imageLookupTime(planned.request().getImageChoice()));
+                : invocation.client()
+                        .call(PlanUpdateRequest.newBuilder().setUpdate(request)
+                                .setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES)).build(),
+                                PlanUpdateResponse.getDefaultInstance(),
+                                ControlClient.imageLookupTime(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());
         invocation.out().append(planned.request().getSpec().hasSchedule()
                 ? UpdatePlanText.printForScheduledJob(service, plan, planned.forces())

@@ -145,7 +145,7 @@ public final class StackCommands implements CommandGroup {
             return StaleReads.declare(FlagSpecs.command("[OPTIONS] STACK",
                     "Print a running stack as a compose file that changes nothing when it is deployed.", "",
                     "Includes manual changes and the content of configs. Secrets are referenced by name only."
- + " Read-only operators get placeholders for the values of variables, which cannot be deployed."))
+                            + " Read-only operators get placeholders for the values of variables, which cannot be deployed."))
                     .build();
         }
 

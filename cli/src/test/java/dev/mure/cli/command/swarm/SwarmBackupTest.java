@@ -122,7 +122,8 @@ class SwarmBackupTest extends TestWithManager {
                 .isEqualTo(
                         new CliRun(ExitCode.FAILURE, "", "mure: " + file + " already exists: --force overwrites it\n"));
         assertThat(file).hasContent("old");
-        assertThat(mure("swarm", "backup", "--plaintext", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(mure("swarm", "backup", "--plaintext", "--force", file.toString()).exitCode())
+                .isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("new");
     }
 

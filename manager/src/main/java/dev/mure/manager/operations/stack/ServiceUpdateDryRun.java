@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
  *
  * @param warnings receives the warnings about the service
  */
-record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDifferences differences, Consumer<List<String>> warnings) {
+record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDifferences differences,
+        Consumer<List<String>> warnings) {
 
     /** Completes the step's next version, and returns true if the service has to be updated. */
     boolean run(StackStep.Builder step, StackChange.Builder change) throws RejectedException {

@@ -143,7 +143,9 @@ final class StackPlanBuilder {
         UpdateDifferences differences = new UpdateDifferences(request.getShowValues());
         for (StackStep draft : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
             try {
-                planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive, differences));
+                planned.add(draft.getFilesOnly()
+                        ? planFilesOnlyStep(draft)
+                        : planStep(stack, draft, inactive, differences));
                 RawVariables.requireKept(transaction.state(), draft, request.getEnvFileLinesList());
             } catch (RejectedException rejection) {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
@@ -302,7 +304,8 @@ final class StackPlanBuilder {
         return order.steps();
     }
 
-    private StackStep planStep(String stack, StackStep draft, Set<String> inactive, UpdateDifferences differences) throws RejectedException {
+    private StackStep planStep(String stack, StackStep draft, Set<String> inactive, UpdateDifferences differences)
+            throws RejectedException {
         StackStep.Builder step = draft.toBuilder();
         ClusterState before = dryRun.state();
         int earlierMutations = dryRun.mutations().size();
@@ -346,7 +349,8 @@ final class StackPlanBuilder {
         return step.setProgress(Progress.WAITING).build();
     }
 
-    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change, UpdateDifferences differences)
+    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change,
+            UpdateDifferences differences)
             throws RejectedException {
         if (!StackLabel.belongsTo(current.getLabelsList(), stack)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "exists and belongs to "

@@ -229,8 +229,10 @@ class DashboardCallsTest extends ControlApiFixture {
             spec.getContainerBuilder().setImage("v2").addEnv("MODE=fast");
             return spec;
         }));
-        assertThat(control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").setShowValues(true).build())
-                .getRevisionsList()).extracting(RevisionView::getPrevious, RevisionView::getChangesList)
+        assertThat(
+                control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").setShowValues(true).build())
+                        .getRevisionsList())
+                .extracting(RevisionView::getPrevious, RevisionView::getChangesList)
                 .containsExactly(tuple(1L, List.of(
                         Difference.newBuilder().setField("task.container.image").setBefore("v1").setAfter("v2").build(),
                         Difference.newBuilder().setField("task.container.env.MODE").setAfter("fast").build())),

@@ -60,6 +60,7 @@ class VariableMaskingTest extends HttpServerFixture {
 
     private static final String VALUE = "hunter";
     private static final String WEB = "shop_web";
+    private static final String DOCKER_ENV = "\"Env\":\\[.*?]";
     /** The arguments for any request, by the names of their fields. */
     private static final Map<String, Object> ARGUMENTS = Map.of("service", WEB, "target", WEB, "stack", "shop",
             "to_revision", 1L, "since", Timestamp.newBuilder().setSeconds(1).build(), "show_values", true,
@@ -213,13 +214,14 @@ class VariableMaskingTest extends HttpServerFixture {
                 assertThat(masked).as(route).doesNotContain(VALUE);
                 if (full.contains(VALUE)) {
                     assertThat(masked).as(route).contains("PASSWORD=");
+                    assertThat(masked.replaceAll(DOCKER_ENV, "")).as("what Traefik and Prometheus read of %s", route)
+                            .isEqualTo(full.replaceAll(DOCKER_ENV, ""));
                     revealing.add(route);
                 }
             }
         }
         assertThat(revealing).containsExactlyInAnyOrder("GET /services", "GET /services/*", "GET /tasks",
                 "GET /tasks/*");
-        assertThat(get(READER, "/services")).contains("\"traefik.enable\":\"true\"");
     }
 
     private String get(TestOperator caller, String path) throws IOException {

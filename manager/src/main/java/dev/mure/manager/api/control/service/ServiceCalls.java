@@ -100,7 +100,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
         methods.write(ControlGrpc.getUpdateServiceMethod(), request -> update(images.pin(request)));
         methods.write(ControlGrpc.getPatchServiceMethod(), patches);
-        methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(images.pin(request.getUpdate()), request.getShowValues()));
+        methods.unary(ControlGrpc.getPlanUpdateMethod(),
+                request -> plans.plan(images.pin(request.getUpdate()), request.getShowValues()));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
         methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
@@ -169,7 +170,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     /** Builds the API views of a service's revisions, newest first. */
     private static final class RevisionViews {
 
-        static ResultPage<RevisionView> of(ClusterState state, Service service, UpdateDifferences differences, ResultPage.PageRequest page)
+        static ResultPage<RevisionView> of(ClusterState state, Service service, UpdateDifferences differences,
+                ResultPage.PageRequest page)
                 throws RejectedException {
             Optional<Long> target = new RollbackTargets(state, service).manualTarget().map(Revision::getNumber);
             Map<Long, Long> running = state.tasksOfService(service.getId())
@@ -188,7 +190,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     page);
         }
 
-        private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision, UpdateDifferences differences) {
+        private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision,
+                UpdateDifferences differences) {
             RevisionView.Builder view = RevisionView.newBuilder();
             RecurringFailures.totalsOf(TaskFailures.of(state, revision.getServiceId()), revision.getNumber())
                     .ifPresent(view::setFailures);

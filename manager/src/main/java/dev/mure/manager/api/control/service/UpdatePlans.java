@@ -103,7 +103,8 @@ final class UpdatePlans {
         };
     }
 
-    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision, UpdateDifferences differences)
+    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision,
+            UpdateDifferences differences)
             throws InterruptedException {
         ClusterState state = dryRun.state();
         Service service = state.service(serviceId).orElseThrow();

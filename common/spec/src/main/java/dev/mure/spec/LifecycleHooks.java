@@ -31,11 +31,8 @@ public final class LifecycleHooks {
                         + " is only an argument, because no shell runs the command: write sh -c '…'"));
         problems.require(hook.getDir().isEmpty() || hook.getDir().startsWith("/"),
                 prefix + "the working directory " + quote(hook.getDir()) + " must be an absolute path");
-        for (String variable : hook.getEnvList()) {
-            problems.require(variable.indexOf('=') > 0, prefix + quote(variable) + " is not of the form KEY=value");
-        }
+        Variables.check(hook.getEnvList(), prefix, problems);
         problems.checkNoNul(hook.getCommandList());
-        problems.checkNoNul(hook.getEnvList());
         problems.checkNoNul(List.of(hook.getUser(), hook.getDir()));
     }
 

@@ -73,10 +73,6 @@ public final class SpecValidation {
             checkSchedule(spec, problems);
         }
         checkJobTimeout(spec, problems.field("job_timeout", "job-timeout"));
-        Variables.ALL.in(spec).filter(Variables::isHidden).forEach(variable -> problems.field("task").field("container")
-                .field("env", "env").fail(quote(Variables.name(variable)) + " has the placeholder "
-                        + Variables.PLACEHOLDER
-                        + ", which read-only operators get: give it its value, or let an admin export the spec"));
         ExampleTask example = ExampleTask.of(spec);
         example.unrendered().forEach(line -> problems.warnIf(true, line));
         TaskSpecValidation.check(example.spec(), problems.field("task"));

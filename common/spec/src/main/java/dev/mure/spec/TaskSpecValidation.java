@@ -79,7 +79,7 @@ final class TaskSpecValidation {
 
     private static void checkContainer(ContainerSpec container, ProblemCollector problems) {
         checkImage(container.getImage(), problems);
-        checkVariables(container.getEnvList(), problems.field("env", "env"));
+        Variables.check(container.getEnvList(), "", problems.field("env", "env"));
         String dir = container.getDir();
         problems.field("dir", "dir").require(dir.isEmpty() || dir.startsWith("/"),
                 quote(dir) + " must be an absolute path");
@@ -121,16 +121,6 @@ final class TaskSpecValidation {
                 problems.field(field.getName(), field.getName().replace('_', '-'))
                         .checkNoNul(strings.stream().map(String.class::cast).toList());
             }
-        }
-    }
-
-    /** The messages quote no value. */
-    private static void checkVariables(List<String> variables, ProblemCollector problems) {
-        for (String variable : variables) {
-            String name = quote(Variables.name(variable));
-            problems.require(variable.contains("="), name + " is not of the form KEY=value");
-            problems.require(!variable.startsWith("="), "an entry without a name is not of the form KEY=value");
-            problems.require(variable.indexOf('\0') < 0, name + " holds a NUL character");
         }
     }
 

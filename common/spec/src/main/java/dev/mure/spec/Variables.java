@@ -1,6 +1,9 @@
 package dev.mure.spec;
 
+import static dev.mure.spec.SpecValidation.quote;
+
 import com.google.protobuf.Message;
+import java.util.List;
 
 /** Finds and hides the {@code KEY=value} entries of environments, whose values are often passwords. */
 public final class Variables {
@@ -27,6 +30,19 @@ public final class Variables {
 
     public static <M extends Message> M hideAll(M message) {
         return ALL.map(message, Variables::hide);
+    }
+
+    /** Validates a list. The messages start with the prefix, and quote no value. */
+    static void check(List<String> variables, String prefix, ProblemCollector problems) {
+        for (String variable : variables) {
+            String name = prefix + quote(name(variable));
+            problems.require(variable.contains("="), name + " is not of the form KEY=value");
+            problems.require(!variable.startsWith("="),
+                    prefix + "an entry without a name is not of the form KEY=value");
+            problems.require(variable.indexOf('\0') < 0, name + " holds a NUL character");
+            problems.require(!isHidden(variable), name + " has the placeholder " + PLACEHOLDER
+                    + ", which read-only operators get: give it its value, or let an admin export the spec");
+        }
     }
 
     public static boolean isHidden(String variable) {

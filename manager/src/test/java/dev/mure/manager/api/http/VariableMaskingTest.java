@@ -285,6 +285,11 @@ class VariableMaskingTest extends HttpServerFixture {
                 .contains("task.container.env.PASSWORD").doesNotContain(VALUE);
     }
 
+    private ServiceSpec.Builder specForReader() throws IOException {
+        return GetServiceResponse.parseFrom(call(READER, GetServiceRequest.newBuilder().setService(WEB).build()).body())
+                .getService().getSpec().toBuilder();
+    }
+
     private List<String> differencesForReader(ServiceSpec.Builder spec) throws IOException {
         RawHttp.FullResponse response = call(READER, planOf(spec.build()).build());
         assertThat(response.status()).as(response.text()).isEqualTo(200);
@@ -293,9 +298,7 @@ class VariableMaskingTest extends HttpServerFixture {
 
     @Test
     void aReaderPlansWithTheSpecThatItHasReadButCannotConfirmAGuess() throws IOException {
-        ServiceSpec.Builder spec = GetServiceResponse
-                .parseFrom(call(READER, GetServiceRequest.newBuilder().setService(WEB).build()).body()).getService()
-                .getSpec().toBuilder();
+        ServiceSpec.Builder spec = specForReader();
         assertThat(differencesForReader(spec)).isEmpty();
 
         for (String guess : List.of("wrong", VALUE + 2)) {
@@ -318,6 +321,20 @@ class VariableMaskingTest extends HttpServerFixture {
                         dockerSpec(1).replace(VALUE + 1, Variables.PLACEHOLDER))))
                 .allSatisfy(response -> assertThat(response.text()).contains("PASSWORD", "has the placeholder"));
         assertThat(manager.state.current().services()).containsExactly(before);
+    }
+
+    @Test
+    void theVariablesOfAHookAreHiddenToo() throws IOException {
+        ServiceSpec.Builder spec = withVariable("A=1").toBuilder();
+        spec.getTaskBuilder().addPreStopBuilder().addCommand("flush").addEnv("TOKEN=" + VALUE);
+        assertThat(call(ADMIN, planOf(spec.build()).build()).text()).contains("TOKEN").doesNotContain(VALUE);
+        assertThat(call(ADMIN, planOf(spec.build()).getUpdate()).status()).isEqualTo(200);
+
+        ServiceSpec.Builder read = specForReader();
+        assertThat(read.getTask().getPreStop(0).getEnvList()).containsExactly("TOKEN=<hidden-by-mure>");
+        assertThat(differencesForReader(read)).isEmpty();
+        read.getTaskBuilder().getContainerBuilder().clearEnv();
+        assertThat(call(ADMIN, planOf(read.build()).getUpdate()).text()).contains("TOKEN", "has the placeholder");
     }
 
     @ParameterizedTest

@@ -390,6 +390,8 @@ class NodeNetworksTest {
     @Test
     void restoresDeletedRulesAndInterfaces() throws Exception {
         TestHost host = lan.host(2);
+        await("the notes of DNS responses expire").atMost(TIMEOUT)
+                .until(() -> !host.run("nft", "list", "set", "ip", "mure", "answered").contains("elements"));
         String rules = host.run("nft", "list", "table", "ip", "mure");
         String routes = host.run("ip", "route");
         String _ = host.run("nft", "delete", "table", "ip", "mure");

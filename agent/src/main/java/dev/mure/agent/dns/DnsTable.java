@@ -4,12 +4,9 @@ import dev.mure.agent.dns.NetworkZone.Member;
 import dev.mure.agent.dns.NetworkZone.NamedTask;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.Assignment;
-import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
-import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
-import dev.mure.v1.RouteTarget;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -21,10 +18,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -39,47 +36,8 @@ import java.util.stream.Stream;
  *     not include the host's name servers
  * @param mesh the range of the nodes' mesh addresses; empty if no network has ever existed
  */
-public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, Set<String> stackServices,
+public record DnsTable(List<NetworkZone> networks, Map<String, DnsCaller> callers, Set<String> stackServices,
         Map<String, Set<String>> stackHostnames, Map<String, List<String>> servers, Optional<AddressRange> mesh) {
-
-    /**
-     * A task or a standalone container that sends queries.
-     *
-     * @param service empty if the caller is no known task
-     * @param task the default instance if the caller is no known task
-     * @param stack empty if the caller belongs to no stack
-     * @param localGateway true if the caller has external connectivity through a network that is not the cluster's
-     */
-    record Caller(List<NetworkZone> networks, String service, RouteTarget task, String stack, boolean localGateway) {
-
-        static Caller ofContainer(List<NetworkZone> networks, boolean localGateway) {
-            return new Caller(networks, "", RouteTarget.getDefaultInstance(), "", localGateway);
-        }
-
-        static Caller ofTask(List<NetworkZone> allNetworks, Route route, RouteTarget task) {
-            List<NetworkZone> visible = allNetworks.stream().filter(network -> task.getAddressesList().stream()
-                    .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            return new Caller(visible, route.getServiceName(), task, route.getStack(), false);
-        }
-
-        /** Returns the caller as it looks up {@code NAME.NETWORK}, which may mean the service of another stack. */
-        Caller in(NetworkZone network, String name) {
-            List<String> owners = ServiceDnsName.parse(name).stream()
-                    .flatMap(query -> network.servicesNamed(query.service()).stream())
-                    .map(member -> member.route().getStack()).toList();
-            return new Caller(List.of(network), service, task, owners.isEmpty() || owners.contains(stack) ? stack : "",
-                    localGateway);
-        }
-
-        boolean hasAddress(String address) {
-            return task.getAddressesList().stream().map(NetworkAddress::getAddress).anyMatch(address::equals);
-        }
-
-        /** True if the caller may reach nothing outside its networks. */
-        boolean isConfined() {
-            return !localGateway && networks.stream().allMatch(NetworkZone::internal);
-        }
-    }
 
     private static final Pattern REVERSE_NAME = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
@@ -93,37 +51,10 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 .sorted(Comparator.comparing(MeshNetwork::getName))
                 .flatMap(network -> NetworkZone.of(network, routes).stream())
                 .toList();
-        Map<String, Caller> callers = new HashMap<>();
-        BiConsumer<RouteTarget, Route> addCaller = (task, route) -> {
-            Caller caller = Caller.ofTask(networks, route, task);
-            task.getAddressesList().forEach(address -> callers.put(address.getAddress(), caller));
-        };
-        Map<String, Route> routeByServiceId = new HashMap<>();
-        Set<String> stackServices = new HashSet<>();
-        for (AttachedContainer container : routes.stream()
-                .flatMap(route -> route.getContainers().getContainersList().stream()).toList()) {
-            List<NetworkZone> visible = networks.stream().filter(network -> container.getEndpointsList().stream()
-                    .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
-            container.getEndpointsList().forEach(
-                    endpoint -> callers.put(endpoint.getAddress(),
-                            Caller.ofContainer(visible, container.getLocalGateway())));
-        }
-        for (Route route : routes) {
-            Stream.concat(route.getDisconnectedList().stream(), NameClaim.allTasksOf(route))
-                    .forEach(task -> addCaller.accept(task, route));
-            if (!route.getServiceId().isEmpty()) {
-                routeByServiceId.put(route.getServiceId(), route);
-            }
-            if (!route.getStack().isEmpty()) {
-                stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
-            }
-        }
-        localTasks.forEach(task -> addCaller.accept(
-                RouteTarget.newBuilder().setTaskId(task.getTaskId()).setSlot(task.getSlot())
-                        .addAllAddresses(task.getAddressesList()).build(),
-                routeByServiceId.getOrDefault(task.getServiceId(), Route.getDefaultInstance())));
-        return new DnsTable(networks, callers, stackServices, stackHostnames(routes), servers(routes, localTasks),
-                AddressRange.parse(mesh.getSubnet()));
+        Set<String> stackServices = routes.stream().filter(route -> !route.getStack().isEmpty())
+                .map(route -> route.getServiceName().toLowerCase(Locale.ROOT)).collect(Collectors.toSet());
+        return new DnsTable(networks, DnsCaller.byAddress(networks, routes, localTasks), stackServices,
+                stackHostnames(routes), servers(routes, localTasks), AddressRange.parse(mesh.getSubnet()));
     }
 
     private static Map<String, List<String>> servers(Collection<Route> routes, Collection<Assignment> localTasks) {
@@ -151,7 +82,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     public Set<String> unconfinedAddresses() {
         Set<String> addresses = new HashSet<>();
         callers.forEach((address, caller) -> {
-            if (!caller.isConfined() && caller.networks.stream().anyMatch(network -> network.internal()
+            if (!caller.isConfined() && caller.networks().stream().anyMatch(network -> network.internal()
                     && AddressRange.parse(address).filter(network.range()::contains).isPresent())) {
                 addresses.add(address);
             }
@@ -160,8 +91,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     DnsResult lookUp(String clientAddress, String name) {
-        Caller caller = caller(clientAddress);
-        List<NetworkZone> visible = caller.networks;
+        DnsCaller caller = caller(clientAddress);
+        List<NetworkZone> visible = caller.networks();
         if (visible.isEmpty()) {
             return new DnsResult.Drop();
         }
@@ -187,9 +118,9 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /** Looks for a service, a standalone container and a host name, in that order. */
-    private Optional<DnsResult.Addresses> find(Caller caller, String name) {
+    private Optional<DnsResult.Addresses> find(DnsCaller caller, String name) {
         return ServiceDnsName.parse(name).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
-                .or(() -> caller.networks.stream().map(network -> network.containers().get(name))
+                .or(() -> caller.networks().stream().map(network -> network.containers().get(name))
                         .filter(Objects::nonNull).findFirst().map(List::copyOf))
                 .or(() -> resolveHostname(caller, name))
                 .map(DnsResult.Addresses::new);
@@ -199,7 +130,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * Handles {@code NAME.NETWORK}. An outside name comes first, so that a network {@code dev} does not hide
      * {@code web.dev}. No public name has a task's id, or an underscore in its top-level domain.
      */
-    private Optional<DnsResult> resolveQualified(String clientAddress, Caller caller, NetworkZone network,
+    private Optional<DnsResult> resolveQualified(String clientAddress, DnsCaller caller, NetworkZone network,
             String name) {
         Optional<DnsResult.Addresses> found = find(caller.in(network, name), name);
         return network.name().contains("_") || network.hasTask(name)
@@ -212,14 +143,14 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /** Returns the addresses of a service name; empty if none of the caller's networks has the name. */
-    private Optional<List<String>> resolve(Caller caller, ServiceDnsName query) {
+    private Optional<List<String>> resolve(DnsCaller caller, ServiceDnsName query) {
         List<Member> members = firstMatches(caller, query, member -> true);
         if (members.isEmpty()) {
             return Optional.empty();
         }
-        if (!caller.stack.isEmpty()) {
+        if (!caller.stack().isEmpty()) {
             List<Member> sameStack =
-                    firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack));
+                    firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack()));
             // A service with the same alias must not replace the stack's own service, even if the caller shares no
             // network with the latter.
             if (!sameStack.isEmpty() || isServiceOfStack(caller, query.service())) {
@@ -236,27 +167,27 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /** Returns the caller's address if it asks for its own slot: a member that binds to its name must get itself. */
-    private static List<String> ownAddresses(Caller caller, ServiceDnsName query, List<Member> members) {
-        return query.kind() == ServiceDnsName.Kind.SLOT && query.matches(caller.task)
-                ? members.stream().filter(member -> member.route().getServiceName().equals(caller.service))
-                        .flatMap(member -> member.addresses(List.of(caller.task))).distinct().toList()
+    private static List<String> ownAddresses(DnsCaller caller, ServiceDnsName query, List<Member> members) {
+        return query.kind() == ServiceDnsName.Kind.SLOT && query.matches(caller.task())
+                ? members.stream().filter(member -> member.route().getServiceName().equals(caller.service()))
+                        .flatMap(member -> member.addresses(List.of(caller.task()))).distinct().toList()
                 : List.of();
     }
 
-    private boolean isServiceOfStack(Caller caller, String name) {
-        return stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + name);
+    private boolean isServiceOfStack(DnsCaller caller, String name) {
+        return stackServices.contains(caller.stack().toLowerCase(Locale.ROOT) + "_" + name);
     }
 
     /**
      * Returns the caller if it has the host name, or else the tasks with the strongest claim to it. A name that the
      * caller's stack uses never leads to another stack.
      */
-    private Optional<List<String>> resolveHostname(Caller caller, String name) {
+    private Optional<List<String>> resolveHostname(DnsCaller caller, String name) {
         boolean ownStackOnly =
-                isServiceOfStack(caller, name) || stackHostnames.getOrDefault(caller.stack, Set.of()).contains(name);
-        for (NetworkZone network : caller.networks) {
+                isServiceOfStack(caller, name) || stackHostnames.getOrDefault(caller.stack(), Set.of()).contains(name);
+        for (NetworkZone network : caller.networks()) {
             List<NamedTask> tasks = network.tasksNamed(name).stream()
-                    .filter(task -> !ownStackOnly || task.stack().equals(caller.stack)).toList();
+                    .filter(task -> !ownStackOnly || task.stack().equals(caller.stack())).toList();
             if (!tasks.isEmpty()) {
                 List<String> own = tasks.stream().map(NamedTask::address).filter(caller::hasAddress).toList();
                 NameClaim strongest = Collections.min(tasks, Comparator.comparing(NamedTask::claim)).claim();
@@ -269,8 +200,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
     }
 
     /** Returns the matching services of the caller's first network that has any. */
-    private static List<Member> firstMatches(Caller caller, ServiceDnsName query, Predicate<Member> filter) {
-        return caller.networks.stream()
+    private static List<Member> firstMatches(DnsCaller caller, ServiceDnsName query, Predicate<Member> filter) {
+        return caller.networks().stream()
                 .map(network -> network.servicesNamed(query.service()).stream().filter(filter).toList())
                 .filter(members -> !members.isEmpty())
                 .findFirst()
@@ -281,10 +212,10 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * Handles a name outside the cluster. A caller with only internal networks gets no forwarding, because queries
      * could leak data.
      */
-    private DnsResult resolveExternal(String clientAddress, Caller caller, Optional<DnsResult.Addresses> fallback) {
+    private DnsResult resolveExternal(String clientAddress, DnsCaller caller, Optional<DnsResult.Addresses> fallback) {
         return caller.isConfined()
                 ? orNotFound(fallback)
-                : new DnsResult.Forward(caller.service.isEmpty() ? clientAddress : caller.service,
+                : new DnsResult.Forward(caller.service().isEmpty() ? clientAddress : caller.service(),
                         servers.getOrDefault(clientAddress, List.of()), fallback);
     }
 
@@ -292,11 +223,11 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
      * Identifies the client. A standalone container that has just started, or a removed service's task on another
      * node, is matched by its subnet alone.
      */
-    private Caller caller(String clientAddress) {
-        Caller known = callers.get(clientAddress);
+    private DnsCaller caller(String clientAddress) {
+        DnsCaller known = callers.get(clientAddress);
         return known != null
                 ? known
-                : Caller.ofContainer(AddressRange.parse(clientAddress).stream()
+                : DnsCaller.ofContainer(AddressRange.parse(clientAddress).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
                         .toList(), false);
     }

@@ -50,7 +50,7 @@ class RestartSlotTest {
         return progress(web.settleFor(6_000), goal).getService().getOutcome().getResult();
     }
 
-    private static String trouble(Scenario web, RestartSlotResponse restart) {
+    private static String problem(Scenario web, RestartSlotResponse restart) {
         return progress(web, restart.getGoal()).getTasks(0).getTrouble();
     }
 
@@ -108,7 +108,7 @@ class RestartSlotTest {
                 .maxUnavailable(1).settleFor(6_000).observe(3, TaskState.TASK_STATE_FAILED);
         RestartSlotResponse restart = restart(web, "web.1");
         assertThat(outcome(web, restart)).isEqualTo(Result.PENDING);
-        assertThat(trouble(web, restart)).isEqualTo("waits to be restarted: too many slots are out of service");
+        assertThat(problem(web, restart)).isEqualTo("waits to be restarted: too many slots are out of service");
 
         assertThat(outcome(web.leaderChange().advance(60_000), restart)).isEqualTo(Result.SUCCEEDED);
     }
@@ -142,7 +142,7 @@ class RestartSlotTest {
         RestartSlotResponse restart = restart(web, "web.1");
         web.fail(1, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE).settle();
         assertThat(web.desiredTasks()).isEqualTo("1 web:1 running/running");
-        assertThat(trouble(web, restart)).isEqualTo("waits to be restarted: FAILURE_KIND_IMAGE");
+        assertThat(problem(web, restart)).isEqualTo("waits to be restarted: FAILURE_KIND_IMAGE");
         assertThat(outcome(web, restart)).isEqualTo(Result.SUCCEEDED);
     }
 

@@ -246,7 +246,8 @@ public final class ServiceViews {
         TaskCells cells = new TaskCells(state, nowMillis);
         CurrentSpec current = new CurrentSpec(state, service);
         Stream<Task> inSlots = representativeTasks(service).stream()
-                .filter(task -> current.isUpToDate(task) && cells.ofRepresentative(task) == Cell.CELL_FAILED)
+                .filter(task -> current.isUpToDate(task) && !TaskStates.isRunning(task)
+                        && cells.ofRepresentative(task) == Cell.CELL_FAILED)
                 .flatMap(task -> TaskStates.isTerminal(task)
                         ? Stream.of(task)
                         : state.task(task.getPredecessorId()).stream()

@@ -98,6 +98,6 @@ public record ScaleDown(ClusterState state, Service service) {
 
     private boolean isRunning(Slot slot) {
         return slot.tasks().stream()
-                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isRunning(task));
+                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isAvailable(task));
     }
 }

@@ -44,6 +44,25 @@ class KeptTasksTest {
     }
 
     @Test
+    void aKeptTaskKeepsItsName() {
+        web.createNetwork("back", "10.0.1.0/24").joinMesh("n1").joinMesh("n2").joinMesh("n3").attachNetworks("back")
+                .settleFor(20_000);
+
+        setUnhealthy(web.newest(2), true);
+
+        assertThat(routedSlots()).containsExactly(1, 3);
+        assertThat(ServiceRoutes.of(web.state(), "web").orElseThrow().getWithdrawnList()).map(RouteTarget::getTaskId)
+                .containsExactly(web.newest(2).getId());
+    }
+
+    @Test
+    void scalingDownPrefersAKeptTaskToAnEqualOne() {
+        setUnhealthy(web.oldest(1), true);
+
+        assertThat(web.scale(2).settle().desiredTasks()).isEqualTo("2 v1 running/running, 3 v1 running/running");
+    }
+
+    @Test
     void aKeptTaskHoldsUpADrainUntilItRecovers() {
         setUnhealthy(web.oldest(2), true);
 

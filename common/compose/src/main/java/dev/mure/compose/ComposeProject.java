@@ -263,7 +263,8 @@ public final class ComposeProject {
     }
 
     private ByteString readContent(String section, YamlValue declaration) {
-        ReadContext origin = loader.contextOf(declaration, context);
+        // Another file may have added to the declaration.
+        ReadContext origin = loader.contextOf(declaration.get("environment"), context);
         boolean omitted = omitsFileContent && (section.equals(SecretAndConfigKeys.SECRETS)
                 || !SecretAndConfigKeys.hasContent(declaration, origin));
         return omitted ? PLACEHOLDER_CONTENT : SecretAndConfigKeys.readContent(declaration, origin);

@@ -139,6 +139,15 @@ class ComposeProjectTest {
     }
 
     @Test
+    void anIncludedSecretKeepsItsVariableWhenItsDeclarationIsExtended() throws IOException {
+        Files.writeString(directory.resolve(".env"), "KEY=included");
+        Files.writeString(directory.resolve("db.yml"), WEB + "\nsecrets: {key: {environment: KEY}}");
+
+        assertThat(load("include: [../db.yml]\nsecrets: {key: {labels: {a: b}}}", true).stack("shop").getSecrets(0)
+                .getData().toStringUtf8()).isEqualTo("included");
+    }
+
+    @Test
     void leavesOutTheFilesThatOnlyInactiveServicesUse() throws IOException {
         ComposeProject project = load("""
                 services:

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.CpuTime;
+import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.it.https.H2load;
@@ -12,7 +13,9 @@ import dev.mure.it.https.PeerProxy;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Distribution;
 import dev.mure.lab.FreePorts;
+import dev.mure.lab.Network;
 import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * Compares a domain with Caddy and Traefik, in alternating runs on loopback. All three have the same certificate and
- * the same task behind them. Requires {@code h2load}, {@code haproxy} and {@code openssl}.
+ * the same task behind them. With {@code --previous}, the latest release takes part too, in a cluster of its own.
+ * Requires {@code h2load}, {@code haproxy} and {@code openssl}.
  */
 final class HttpsBenchmark implements Benchmark {
 
@@ -71,7 +75,7 @@ final class HttpsBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--rounds", "--seconds", "--warm-up", "--idle");
+        return List.of("--rounds", "--seconds", "--warm-up", "--idle", "--previous");
     }
 
     @Override
@@ -81,17 +85,17 @@ final class HttpsBenchmark implements Benchmark {
         Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 90));
         int idleConnections = options.number("--idle", 10_000);
         List<Process> peers = new ArrayList<>();
-        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = startCluster(Distribution.ofThisBuild());
+                ClusterHarness previous = options.has("--previous")
+                        ? startCluster(PreviousVersion.distribution(PreviousVersion.commits().getLast()))
+                        : null) {
             Path credentials = createCredentials(cluster.directory());
             int backendPort = FreePorts.next();
-            TestImages.addTo(cluster);
-            cluster.cli().run("secret", "create", "localhost", credentials.toString()).succeeded();
-            cluster.cli().run("service", "create", "--name", "web", "--env", "PORT=" + backendPort,
-                    "--env", "PORT_80=" + backendPort, "--env", "PORT_81=" + FreePorts.next(),
-                    "--env", "PAGE=" + createPage(cluster.directory()),
-                    "--domain", "name=localhost,target=80,certificate=localhost,compress", "fast:1").succeeded();
             List<Proxy> proxies = new ArrayList<>();
-            proxies.add(new Proxy("mure", cluster.httpsPort(), cluster.agent("a1").pid()));
+            proxies.add(serveDomain("mure", cluster, credentials, backendPort));
+            if (previous != null) {
+                proxies.add(serveDomain("previous", previous, credentials, FreePorts.next()));
+            }
             for (PeerProxy peer : PeerProxy.values()) {
                 int port = FreePorts.next();
                 peer.start(cluster.directory(), port, backendPort, credentials).ifPresentOrElse(process -> {
@@ -106,6 +110,9 @@ final class HttpsBenchmark implements Benchmark {
             JsonObject json = new JsonObject();
             json.addProperty("measured", "a domain compared with other reverse proxies");
             List<WarmUpRun> warmUpRuns = warmUp(proxies.getFirst(), warmUp);
+            if (previous != null) {
+                var _ = warmUp(proxies.get(1), warmUp);
+            }
             Comparison comparison = compare(proxies, seconds, cluster.directory().resolve("latencies"));
             comparison.measure(rounds);
             comparison.describe(json);
@@ -118,6 +125,21 @@ final class HttpsBenchmark implements Benchmark {
         } finally {
             peers.forEach(Process::destroyForcibly);
         }
+    }
+
+    private static ClusterHarness startCluster(Distribution build) {
+        return ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), new Network.Loopback(), build);
+    }
+
+    private static Proxy serveDomain(String name, ClusterHarness cluster, Path credentials, int backendPort)
+            throws IOException {
+        TestImages.addTo(cluster);
+        cluster.cli().run("secret", "create", "localhost", credentials.toString()).succeeded();
+        cluster.cli().run("service", "create", "--name", "web", "--env", "PORT=" + backendPort,
+                "--env", "PORT_80=" + backendPort, "--env", "PORT_81=" + FreePorts.next(),
+                "--env", "PAGE=" + createPage(cluster.directory()),
+                "--domain", "name=localhost,target=80,certificate=localhost,compress", "fast:1").succeeded();
+        return new Proxy(name, cluster.httpsPort(), cluster.agent("a1").pid());
     }
 
     /** Uses real prose, because repeated text would compress unrealistically fast. */
@@ -151,7 +173,7 @@ final class HttpsBenchmark implements Benchmark {
                 double perSecond = mure.load(workload, "--duration=" + WARM_UP_RUN_SECONDS).perSecond();
                 long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
                 runs.add(new WarmUpRun(workload, seconds, perSecond));
-                BenchMain.progress("warm-up, " + seconds + " s: " + workload.label() + " " + (long) perSecond + "/s");
+                BenchMain.progress("warm-up of " + mure.name() + ", " + seconds + " s: " + workload.label() + " " + (long) perSecond + "/s");
             }
         }
         return runs;

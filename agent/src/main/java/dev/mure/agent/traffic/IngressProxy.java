@@ -6,6 +6,7 @@ import dev.mure.agent.routes.NodeProbes;
 import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
+import dev.mure.agent.traffic.connections.DeliveryTimer;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
@@ -103,12 +104,12 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
             HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath,
             ListeningSockets sockets) {
         this(nodeId, tls, localDialer, options, domainPorts, managers, returnPath, sockets,
-                FileDescriptorBudget.ofThisProcess());
+                FileDescriptorBudget.ofThisProcess(), DeliveryTimer.STALL_TIMEOUT);
     }
 
     IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
             HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath,
-            ListeningSockets sockets, FileDescriptorBudget budget) {
+            ListeningSockets sockets, FileDescriptorBudget budget, Duration stallTimeout) {
         this.domainPorts = domainPorts;
         this.localDialer = localDialer;
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
@@ -137,7 +138,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                 .orElse(tcpProxy);
         createHttpProxy = () -> httpProxy =
                 Optional.of(
-                        new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget));
+                        new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget, stallTimeout));
         listeners = new PortListeners(this::desiredPorts, sockets, binding -> {
             PublishedPort port = binding.port();
             if (port.servesDomains()) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.traffic.connections.DeliveryTimer;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.connections.ListeningSockets;
 import dev.mure.agent.traffic.ports.HttpPorts;
@@ -50,6 +51,8 @@ public final class TestNodes implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority ca = CertificateAuthority.create(CLUSTER, random, Instant.now());
     private final List<TestNode> nodes = new ArrayList<>();
+    /** Applies to the nodes that are created afterwards. */
+    public Duration stallTimeout = DeliveryTimer.STALL_TIMEOUT;
 
     public NodeTls tls(String nodeId) {
         return new NodeTls(
@@ -63,7 +66,7 @@ public final class TestNodes implements AutoCloseable {
 
     public TestNode node(String id, TransparentReturnPath returnPath, FileDescriptorBudget budget)
             throws InterruptedException {
-        TestNode node = new TestNode(id, tls(id), returnPath, budget);
+        TestNode node = new TestNode(id, tls(id), returnPath, budget, stallTimeout);
         nodes.add(node);
         return node;
     }
@@ -104,7 +107,7 @@ public final class TestNodes implements AutoCloseable {
         /** Called before each lookup of a task's address. */
         public volatile Runnable onTaskLookup = () -> {};
 
-        private TestNode(String id, NodeTls tls, TransparentReturnPath returnPath, FileDescriptorBudget budget)
+        private TestNode(String id, NodeTls tls, TransparentReturnPath returnPath, FileDescriptorBudget budget, Duration stallTimeout)
                 throws InterruptedException {
             this.id = id;
             proxy = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
@@ -113,7 +116,7 @@ public final class TestNodes implements AutoCloseable {
             }, task -> Optional.ofNullable(namespaces.get(task.taskId())), _ -> enginePorts),
                     new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
-                    httpPorts, List::of, returnPath, new ListeningSockets(), budget);
+                    httpPorts, List::of, returnPath, new ListeningSockets(), budget, stallTimeout);
             routes = new RouteAssembler(proxy);
             proxy.start();
         }

@@ -101,9 +101,9 @@ public final class TcpRelay {
                 var _ = ((DuplexChannel) client).shutdownOutput();
             });
         } else if (taskEnded) {
-            Delivery.after(client, () -> ProxyChannels.close(client));
+            DeliveryTimer.afterDelivery(client, () -> ProxyChannels.close(client));
         } else {
-            Delivery.after(client, () -> ProxyChannels.reset(client));
+            DeliveryTimer.afterDelivery(client, () -> ProxyChannels.reset(client));
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.agent.traffic.http;
 
-import dev.mure.agent.traffic.connections.DeadlineTimer;
+import dev.mure.agent.traffic.connections.DeliveryTimer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -11,12 +11,12 @@ abstract class Downstream extends ChannelInboundHandlerAdapter {
     final InboundConnection connection;
     final Channel channel;
     /** Set by the exchange while one is in progress, and by this handler otherwise. */
-    final DeadlineTimer timer;
+    final DeliveryTimer timer;
 
     Downstream(InboundConnection connection, Channel channel) {
         this.connection = connection;
         this.channel = channel;
-        timer = new DeadlineTimer(channel.eventLoop(), this::onTimeout);
+        timer = connection.newTimer(channel, this::onTimeout);
     }
 
     abstract void onTimeout();

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /** A request in the form in which a task gets it. */
 final class ForwardedRequest {
-    private static final Set<HttpMethod> RETRYABLE = Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
+    private static final Set<HttpMethod> REPEATABLE = Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
 
     final Routing.Forward route;
     /** The protocols to which the client asks to switch. */
@@ -41,7 +41,7 @@ final class ForwardedRequest {
         ProxyHeaders.prepareRequest(headers, route, peer);
         upgrade.ifPresent(protocols -> ProxyHeaders.addUpgrade(headers, protocols));
         cachedEtags = domain.getCompress() ? ResponseCompressor.restoreEtags(headers) : "";
-        if (!hasBody && !isRetryable() && !HttpUtil.isContentLengthSet(request)) {
+        if (!hasBody && !REPEATABLE.contains(request.method()) && !HttpUtil.isContentLengthSet(request)) {
             HttpUtil.setContentLength(request, 0); // Some servers demand it.
         }
     }
@@ -51,8 +51,9 @@ final class ForwardedRequest {
         return upgrade.isPresent() ? Domain.Protocol.HTTP : route.site().domain().getProtocol();
     }
 
-    boolean isRetryable() {
-        return !hasBody && RETRYABLE.contains(request.method());
+    /** True if it is safe to run the request twice. */
+    static boolean isRepeatable(HttpRequest request, boolean hasBody) {
+        return !hasBody && REPEATABLE.contains(request.method());
     }
 
     /** Returns the message that begins one transmission to a task. */

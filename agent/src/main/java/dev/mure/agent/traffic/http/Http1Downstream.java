@@ -1,6 +1,5 @@
 package dev.mure.agent.traffic.http;
 
-import dev.mure.agent.traffic.connections.Delivery;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -10,7 +9,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -27,6 +25,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -49,6 +48,9 @@ final class Http1Downstream extends Downstream {
     private boolean clientKeepsAlive;
     /** True if no further request is served. */
     private boolean closing;
+    /** True while the rest of a request is discarded after its response. */
+    private boolean lingering;
+    private boolean aborting;
     private boolean awaitingRestOfHead;
     private boolean starting;
     private boolean raw;
@@ -56,10 +58,13 @@ final class Http1Downstream extends Downstream {
     private boolean hasNewInput;
     /** The last time at which input had been handled, or at which reading resumed. */
     private long inputNanos;
+    /** The write that ended the latest response. */
+    private ChannelFuture responseWritten;
 
     private Http1Downstream(InboundConnection connection) {
         super(connection, connection.channel);
         decoder = new StrictRequestDecoder(connection);
+        responseWritten = channel.newSucceededFuture();
     }
 
     static Http1Downstream install(InboundConnection connection) {
@@ -136,6 +141,8 @@ final class Http1Downstream extends Downstream {
     public void channelReadComplete(ChannelHandlerContext context) {
         if (current != null) {
             current.flushRequest();
+        } else if (lingering) {
+            timer.restartAfter(responseWritten, HttpLimits.LINGER_TIMEOUT);
         } else if (!closing && !awaitingRestOfHead && decoder.hasPartialInput()) {
             awaitingRestOfHead = true;
             timer.restart(HttpLimits.HEAD_TIMEOUT);
@@ -187,7 +194,7 @@ final class Http1Downstream extends Downstream {
             response.headers().set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
         }
         closing = !clientKeepsAlive || connection.proxy.isDraining() || (needsFraming && !chunks)
-                || (response instanceof FullHttpResponse && !exchange.isRequestComplete());
+                || !exchange.isRequestComplete();
         if (closing || !chunks) {
             response.headers().set(HttpHeaderNames.CONNECTION,
                     closing ? HttpHeaderValues.CLOSE : HttpHeaderValues.KEEP_ALIVE);
@@ -200,13 +207,14 @@ final class Http1Downstream extends Downstream {
         current = null;
         ended.close();
         resumeReading();
-        closing |= raw || !ended.isRequestComplete() || (halfClosed && queued.isEmpty());
+        responseWritten = written;
+        closing |= raw || (halfClosed && queued.isEmpty());
         if (!closing) {
             awaitRequest();
             startQueued();
             return;
         }
-        timer.restart(HttpLimits.SILENCE_TIMEOUT);
+        timer.restartUntilStalled();
         var _ = written.addListener(_ -> {
             if (ended.isRequestComplete()) {
                 ProxyChannels.close(channel);
@@ -216,15 +224,19 @@ final class Http1Downstream extends Downstream {
         });
     }
 
-    /** Signals the end, but reads on: closing with unread data would send a reset that destroys the response. */
+    /**
+     * Signals the end, but reads on while the client sends: closing with unread data would send a reset that destroys
+     * the response.
+     */
     private void linger() {
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         var _ = tls == null ? ((DuplexChannel) channel).shutdownOutput() : tls.closeOutbound();
-        timer.restart(HttpLimits.LINGER_TIMEOUT);
+        lingering = true;
+        timer.restartAfter(responseWritten, HttpLimits.LINGER_TIMEOUT);
     }
 
     private void awaitRequest() {
-        timer.restart(connection.proxy.isDraining() ? HttpLimits.DRAIN_GRACE : HttpLimits.IDLE_TIMEOUT);
+        timer.restartAfter(responseWritten, connection.proxy.isDraining() ? HttpLimits.DRAIN_GRACE : HttpLimits.IDLE_TIMEOUT);
     }
 
     @Override
@@ -247,12 +259,15 @@ final class Http1Downstream extends Downstream {
     void abortAfterDelivery() {
         closing = true;
         resumeReading(); // The client may read only after it has finished writing.
-        Delivery.after(channel, this::abort);
+        aborting = true;
+        timer.restartAfter(channel.writeAndFlush(Unpooled.EMPTY_BUFFER), Duration.ZERO);
     }
 
     @Override
     void onTimeout() {
-        if (current != null) {
+        if (aborting) {
+            abort();
+        } else if (current != null) {
             current.onTimeout();
         } else {
             ProxyChannels.close(channel);
@@ -269,8 +284,8 @@ final class Http1Downstream extends Downstream {
         } else if (event instanceof SslCloseCompletionEvent) {
             // The TLS engine sends nothing more after the client's close_notify.
             channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-        } else if (event instanceof IdleStateEvent) {
-            abort();
+        } else if (event instanceof IdleStateEvent && current != null && !aborting && channel.isWritable()) {
+            abort(); // In the other cases, the timer waits for the client.
         }
     }
 

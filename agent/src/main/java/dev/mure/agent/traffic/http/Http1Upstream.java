@@ -20,6 +20,7 @@ import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
@@ -67,14 +68,15 @@ final class Http1Upstream extends Upstream {
         return channel;
     }
 
+    /** HTTP/1 has no way to say that a request was not processed. */
     @Override
-    boolean isReused() {
-        return reused;
+    RetryRule.Failure failure() {
+        return reused ? RetryRule.Failure.STALE_CONNECTION : RetryRule.Failure.ABORTED;
     }
 
     @Override
-    boolean isUnprocessed() {
-        return false; // HTTP/1 has no way to say so.
+    boolean isReadableAfter(Throwable writeFailure) {
+        return writeFailure instanceof IOException;
     }
 
     long idleSinceNanos() {
@@ -88,7 +90,7 @@ final class Http1Upstream extends Upstream {
 
     @Override
     void release() {
-        if (state == State.OPEN && reusable && !inputEnded && channel.isActive() && pool.offer(key, this)) {
+        if (state == State.OPEN && reusable && !inputEnded && !hasWriteFailed() && channel.isActive() && pool.offer(key, this)) {
             idleSinceNanos = System.nanoTime();
             timer.restart(IDLE_TIMEOUT);
             channel.config().setAutoRead(true);
@@ -102,7 +104,7 @@ final class Http1Upstream extends Upstream {
         if (state != State.OPEN) {
             return;
         }
-        if (!channel.isActive()) {
+        if (!channel.isActive() || hasWriteFailed()) {
             abort();
             return;
         }
@@ -130,7 +132,7 @@ final class Http1Upstream extends Upstream {
                 if (channel.isActive()) {
                     channel.pipeline().remove(events).remove(this);
                     removeCodec();
-                    pool.dialer().release(key.target(), channel);
+                    pool.releaseFinished(key, channel);
                 }
             });
         }
@@ -153,7 +155,6 @@ final class Http1Upstream extends Upstream {
 
     @Override
     void switchToRawBytes() {
-        channel.config().setAutoClose(false); // A failed write must not discard what has yet to be read.
         removeCodec();
     }
 
@@ -234,6 +235,13 @@ final class Http1Upstream extends Upstream {
         }
 
         private void onInputEnded(ChannelHandlerContext context) {
+            if (hasWriteFailed()) {
+                onClosed(); // Once a write has reported a reset, a read reports only the end of the input.
+                return;
+            }
+            if (state == State.OPEN && !isAttached()) {
+                pool.onIdleConnectionEnded(key.target(), idleSinceNanos);
+            }
             inputEnded = true;
             if (isAttached()) {
                 context.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);

@@ -111,7 +111,7 @@ final class Http2Downstream extends Downstream {
         responded = true;
         if (channel.isActive()) {
             setReading(true);
-            timer.restart(HttpLimits.SILENCE_TIMEOUT);
+            timer.restartUntilStalled();
         }
         if (exchange != null && !exchange.isRequestComplete()) {
             var _ = written.addListener(_ -> timer.restart(HttpLimits.LINGER_TIMEOUT));
@@ -128,7 +128,7 @@ final class Http2Downstream extends Downstream {
     void abortAfterDelivery() {
         aborting = true;
         setReading(true);
-        timer.restart(HttpLimits.SILENCE_TIMEOUT);
+        timer.restartUntilStalled();
         // Deferred, because the codec completes a write in the middle of its flow control.
         var _ = channel.writeAndFlush(new DefaultHttpContent(Unpooled.EMPTY_BUFFER))
                 .addListener(_ -> channel.eventLoop().execute(this::abort));

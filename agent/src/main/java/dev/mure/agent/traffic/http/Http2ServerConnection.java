@@ -1,6 +1,6 @@
 package dev.mure.agent.traffic.http;
 
-import dev.mure.agent.traffic.connections.DeadlineTimer;
+import dev.mure.agent.traffic.connections.DeliveryTimer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,7 +22,7 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
     private static final int FLUSHES_PER_WRITE = 256;
 
     private final InboundConnection connection;
-    private final DeadlineTimer timer;
+    private final DeliveryTimer timer;
     private int streams;
     private Phase phase = Phase.OPEN;
 
@@ -33,7 +33,7 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
 
     private Http2ServerConnection(InboundConnection connection) {
         this.connection = connection;
-        timer = new DeadlineTimer(connection.channel.eventLoop(), this::onTimeout);
+        timer = connection.newTimer(connection.channel, this::onTimeout);
     }
 
     static void install(InboundConnection connection) {
@@ -51,6 +51,8 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
                 // Keeps responses out of the encoder's header table, whose size the client chooses.
                 .headerSensitivityDetector(Http2HeadersEncoder.ALWAYS_SENSITIVE)
                 .decoderEnforceMaxRstFramesPerWindow(HttpLimits.RESETS, (int) HttpLimits.RESET_WINDOW.toSeconds())
+                .encoderEnforceMaxRstFramesPerWindow(HttpLimits.RESETS, (int) HttpLimits.RESET_WINDOW.toSeconds())
+                .decoderEnforceMaxConsecutiveEmptyDataFrames(HttpLimits.EMPTY_FRAMES)
                 .gracefulShutdownTimeoutMillis(-1)
                 .build();
         // Responses that arrive in one pass of the event loop share a TLS record and a system call.
@@ -70,7 +72,9 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
                 abort();
                 return;
             }
-            streams++;
+            if (streams++ == 0 && phase == Phase.OPEN) {
+                timer.suspend();
+            }
             var _ = stream.closeFuture().addListener(_ -> onStreamClosed());
             stream.pipeline().addLast(Http2Downstream.CODEC, new Http2Downstream(connection, stream));
         }
@@ -84,7 +88,7 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
 
     private void onStreamClosed() {
         if (--streams == 0 && phase != Phase.ANNOUNCED && connection.channel.isActive()) {
-            timer.restart(phase == Phase.OPEN ? HttpLimits.IDLE_TIMEOUT : HttpLimits.SILENCE_TIMEOUT);
+            timer.restartAfter(connection.channel.newSucceededFuture(), phase == Phase.OPEN ? HttpLimits.IDLE_TIMEOUT : HttpLimits.SILENCE_TIMEOUT);
         }
     }
 

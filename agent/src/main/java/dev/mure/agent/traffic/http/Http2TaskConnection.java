@@ -6,9 +6,11 @@ import dev.mure.agent.traffic.connections.HalfClose;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TunnelNotice;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2WindowUpdateFrame;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Error;
@@ -24,10 +26,12 @@ import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP/2 connection to a task, which the requests of one event loop share. Runs on that loop. */
@@ -51,18 +55,23 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     private final DeadlineTimer timer;
     private final Http2FrameCodec codec;
     private final IntConsumer onStreamLimit;
+    private final LongConsumer onEndedWhileIdle;
     private int streamLimit;
     /** The task processes no stream with a higher id. */
     private int lastStreamId = Integer.MAX_VALUE;
+    private boolean endAnnounced;
     private int streams;
     private int requests;
+    private long idleSinceNanos;
     private boolean retired;
 
     /**
      * @param streamLimit applies until the task states its own
      * @param onStreamLimit gets each limit that the task states
+     * @param onEndedWhileIdle gets the end of the last stream, if the task then closes without a GOAWAY
      */
-    Http2TaskConnection(Channel channel, HttpBudget budget, int streamLimit, IntConsumer onStreamLimit) {
+    Http2TaskConnection(Channel channel, HttpBudget budget, int streamLimit, IntConsumer onStreamLimit, LongConsumer onEndedWhileIdle) {
+        this.onEndedWhileIdle = onEndedWhileIdle;
         this.streamLimit = streamLimit;
         this.onStreamLimit = onStreamLimit;
         this.channel = channel;
@@ -72,9 +81,10 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
                 .initialSettings(Http2Settings.defaultSettings().pushEnabled(false)
                         .maxHeaderListSize(HttpLimits.RESPONSE_HEADER_BYTES).initialWindowSize(STREAM_WINDOW_BYTES))
                 .encoderEnforceMaxConcurrentStreams(true)
+                .decoderEnforceMaxConsecutiveEmptyDataFrames(HttpLimits.EMPTY_FRAMES)
                 .gracefulShutdownTimeoutMillis(0)
                 .build();
-        channel.pipeline().addLast(new TunnelEvents(), new FlushConsolidationHandler(FLUSHES_PER_WRITE, true), codec,
+        channel.pipeline().addLast(new Transport(), new FlushConsolidationHandler(FLUSHES_PER_WRITE, true), codec,
                 new Http2MultiplexHandler(CloseOnFailure.INSTANCE), this);
         var _ = channel.writeAndFlush(new DefaultHttp2WindowUpdateFrame(CONNECTION_WINDOW_BYTES));
         channel.config().setAutoRead(true);
@@ -90,7 +100,7 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     }
 
     CompletableFuture<Upstream> openStream() {
-        Stream upstream = new Stream(streams == 0 && requests > 0);
+        Stream upstream = new Stream(requests > 0);
         streams++;
         requests++;
         timer.suspend();
@@ -98,6 +108,7 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
         var _ = new Http2StreamChannelBootstrap(channel).open().addListener(result -> {
             if (result.getNow() instanceof Http2StreamChannel stream) {
                 var _ = stream.closeFuture().addListener(_ -> onStreamClosed());
+                stream.config().setAutoClose(false); // As for the connection.
                 upstream.stream = stream;
                 stream.pipeline().addLast(CODEC, upstream);
                 opened.complete(upstream);
@@ -111,6 +122,7 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
 
     private void onStreamClosed() {
         if (--streams == 0 && channel.isActive()) {
+            idleSinceNanos = System.nanoTime();
             // Even if retired, so that the connection is closed outside of the stream's own callbacks.
             timer.restart(retired ? Duration.ZERO : IDLE_TIMEOUT);
         }
@@ -128,6 +140,7 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object frame) {
         if (frame instanceof Http2GoAwayFrame goAway) {
             lastStreamId = goAway.lastStreamId();
+            endAnnounced = true;
             retire();
         } else if (frame instanceof Http2SettingsFrame) {
             streamLimit = codec.connection().local().maxActiveStreams();
@@ -146,11 +159,26 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
         ProxyChannels.close(channel);
     }
 
-    /** Keeps the messages of the transport away from the codec. */
-    private final class TunnelEvents extends ChannelInboundHandlerAdapter {
+    /** Keeps the messages and the failed writes of the transport away from the codec. */
+    private final class Transport extends ChannelDuplexHandler {
+        /** After a failed write, the codec would close before it has read the task's last responses. */
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            var _ = context.write(message).addListener(written -> {
+                if (written.isSuccess() || (written.cause() instanceof IOException && channel.isActive())) {
+                    promise.trySuccess();
+                } else {
+                    promise.tryFailure(written.cause());
+                }
+            });
+        }
+
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message == HalfClose.END) {
+                if (!retired && streams == 0) {
+                    onEndedWhileIdle.accept(idleSinceNanos);
+                }
                 var _ = context.close();
             } else if (message == TunnelNotice.SHUTDOWN) {
                 retire();
@@ -164,6 +192,7 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     private final class Stream extends Upstream {
         private final boolean reused;
         private @Nullable Http2StreamChannel stream;
+        private boolean wasReset;
         private boolean refused;
 
         Stream(boolean reused) {
@@ -177,14 +206,19 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
         }
 
         @Override
-        boolean isReused() {
-            return reused;
+        RetryRule.Failure failure() {
+            int id = Objects.requireNonNull(stream).stream().id();
+            if (refused || id > lastStreamId || !Http2CodecUtil.isStreamIdValid(id)) {
+                return RetryRule.Failure.UNPROCESSED;
+            }
+            return reused && !wasReset && !endAnnounced && !channel.isActive()
+                    ? RetryRule.Failure.STALE_CONNECTION
+                    : RetryRule.Failure.ABORTED;
         }
 
         @Override
-        boolean isUnprocessed() {
-            int id = Objects.requireNonNull(stream).stream().id();
-            return refused || id > lastStreamId || !Http2CodecUtil.isStreamIdValid(id);
+        boolean isReadableAfter(Throwable writeFailure) {
+            return wasReset || !channel.isActive();
         }
 
         @Override
@@ -220,8 +254,9 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            if (event instanceof Http2ResetFrame reset && reset.errorCode() == Http2Error.REFUSED_STREAM.code()) {
-                refused = true;
+            if (event instanceof Http2ResetFrame reset) {
+                wasReset = true;
+                refused = reset.errorCode() == Http2Error.REFUSED_STREAM.code();
             }
             ReferenceCountUtil.release(event);
         }

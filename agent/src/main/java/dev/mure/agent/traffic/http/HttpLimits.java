@@ -14,20 +14,22 @@ final class HttpLimits {
     static final int RESPONSE_HEADER_BYTES = 64 << 10;
     /** The largest body that is sent again if an HTTP/2 task has not processed its request. */
     static final int RETRIED_BODY_BYTES = 64 << 10;
-    /** Streams that a client may cancel within {@link #RESET_WINDOW}. */
+    /** Streams that each side of a client's connection may reset within {@link #RESET_WINDOW}. */
     static final int RESETS = 1_000;
     static final Duration RESET_WINDOW = Duration.ofSeconds(10);
+    /** Consecutive HTTP/2 DATA frames without content. Some programs send one for each flush. */
+    static final int EMPTY_FRAMES = 1_000;
     /** Unread data per HTTP/2 stream. Netty's default of 64 KiB makes uploads over long distances crawl. */
     static final int WINDOW_BYTES = 1 << 20;
     /** For the TLS handshake, and again for a request's head from its first byte. */
     static final Duration HEAD_TIMEOUT = Duration.ofSeconds(10);
     /** Longer than the 60 s of common load balancers, so that they close an idle connection first. */
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
-    /** For a request that makes no progress, unless its domain sets another; also for a client that does not read. */
+    /** For a request that makes no progress, unless its domain sets another. */
     static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(60);
     /** While a response is late, its task's node is checked this often. */
     static final Duration NODE_CHECK_INTERVAL = Duration.ofSeconds(2);
-    /** For discarding the body of a request that already has its response. Closing at once could destroy that. */
+    /** For the rest of a request that already has its response. Closing at once could destroy that. */
     static final Duration LINGER_TIMEOUT = Duration.ofSeconds(5);
     /** A client that finishes sending this soon after its request still waits for the response. Later, it has left. */
     static final Duration HALF_CLOSE_WINDOW = Duration.ofSeconds(1);

@@ -22,6 +22,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.nio.channels.spi.SelectorProvider;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -36,13 +37,14 @@ public final class HttpProxy implements AutoCloseable {
      * Creates the proxy without opening a port.
      *
      * @param connectionLimiter counts the clients together with those of published ports
+     * @param stallTimeout for a client that reads nothing
      */
     public HttpProxy(String nodeId, EventLoopGroup loops, HttpPorts ports, LoadBalancer loadBalancer,
-            TaskDialer dialer, ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors) {
+            TaskDialer dialer, ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors, Duration stallTimeout) {
         this.loops = loops;
         this.ports = ports;
         context = new ProxyContext(loops, new RequestRouter(nodeId, ports.https()),
-                new HttpBudget(descriptors, connectionLimiter), loadBalancer, dialer);
+                new HttpBudget(descriptors, connectionLimiter), loadBalancer, dialer, stallTimeout);
     }
 
     /** Switches to these routes, and closes the idle connections to tasks that have left them. Does not block. */

@@ -1,10 +1,13 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.connections.DeliveryTimer;
 import dev.mure.agent.traffic.ports.PublishedPort;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.CodecException;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameStreamException;
@@ -18,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A client's connection, and the first handler of its pipeline. Charges the connection's memory to the budget. */
-final class InboundConnection extends ChannelInboundHandlerAdapter {
+final class InboundConnection extends ChannelDuplexHandler {
     private static final Logger log = LoggerFactory.getLogger(InboundConnection.class);
 
     /** A user event in the pipeline. */
@@ -35,6 +38,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     /** Cached, because every request needs it. */
     private String peerText;
     private long charged;
+    private long writtenBytes;
 
     InboundConnection(ProxyContext proxy, Channel channel, PublishedPort port, boolean tls) {
         this.proxy = proxy;
@@ -63,6 +67,19 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         if (address != null) {
             peerText = NetUtil.toAddressString(address);
         }
+    }
+
+    /** Creates a timer for this connection, or for one of its streams. */
+    DeliveryTimer newTimer(Channel timed, Runnable onExpiry) {
+        return new DeliveryTimer(timed, () -> writtenBytes, proxy.stallTimeout, onExpiry);
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        if (message instanceof ByteBuf bytes) {
+            writtenBytes += bytes.readableBytes();
+        }
+        var _ = context.write(message, promise);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,8 @@ final class ProxyContext {
     final RequestRouter router;
     final HttpBudget budget;
     final LoadBalancer loadBalancer;
+    /** For a client that reads nothing. */
+    final Duration stallTimeout;
     final RequestCounters counters = new RequestCounters(System::nanoTime);
     final ServerContexts tls = new ServerContexts();
     final BasicAuthenticator authenticator = new BasicAuthenticator();
@@ -25,12 +28,14 @@ final class ProxyContext {
     private volatile boolean draining;
 
     ProxyContext(EventLoopGroup loops, RequestRouter router, HttpBudget budget, LoadBalancer loadBalancer,
-            TaskDialer dialer) {
+            TaskDialer dialer, Duration stallTimeout) {
+        this.stallTimeout = stallTimeout;
         this.router = router;
         this.budget = budget;
         this.loadBalancer = loadBalancer;
+        SilentClosers silentClosers = new SilentClosers(System::nanoTime);
         for (EventExecutor loop : loops) {
-            pools.put(loop, new UpstreamPool((EventLoop) loop, dialer, budget,
+            pools.put(loop, new UpstreamPool((EventLoop) loop, dialer, budget, silentClosers,
                     target -> !draining && hosts.hasTarget(target.getTaskId())));
             streams.put(loop, new OpenStreams((EventLoop) loop, () -> hosts.blockingTaskIds()));
         }

@@ -22,7 +22,6 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,11 +34,6 @@ import org.jspecify.annotations.Nullable;
  * exchange after a failure. Runs on the client's event loop.
  */
 final class ProxyExchange {
-    /** Few, because the request may be what crashes the tasks. */
-    private static final int MAX_NEW_CONNECTIONS = 2;
-    /** How often a request is retried because a task has not processed it. */
-    private static final int MAX_UNPROCESSED_RETRIES = 5;
-
     private enum State {
         /** No task has the request yet. */
         CONNECTING, AWAITING_RESPONSE, RESPONDING, UPGRADED, ENDED
@@ -50,6 +44,7 @@ final class ProxyExchange {
     private final HttpRequest request;
     private final boolean hasBody;
     private final RequestBodyBuffer body = new RequestBodyBuffer();
+    private final RetryRule retries;
     private final TaskConnector connector;
     private final ResponseEditor editor;
     /** The amount charged to the budget; 0 if the budget had no room, or once it is released. */
@@ -64,11 +59,11 @@ final class ProxyExchange {
     private boolean stream;
     private Routing.@Nullable Forward route;
     private @Nullable ForwardedRequest forwarded;
+    /** Runs from the first transmission to a task. */
+    private @Nullable ResponseTimeout timeout;
     private @Nullable Upstream upstream;
     private RouteTarget target = RouteTarget.getDefaultInstance();
     private @Nullable RequestAttempt attempt;
-    private int newConnections;
-    private int unprocessedRetries;
     private boolean taskKeepsAlive;
 
     ProxyExchange(Downstream client, HttpRequest request) {
@@ -80,6 +75,7 @@ final class ProxyExchange {
         hasBody = request.decoderResult().isFailure() || (!(request instanceof FullHttpRequest)
                 && (HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) > 0));
         requestComplete = !hasBody;
+        retries = new RetryRule(ForwardedRequest.isRepeatable(request, hasBody));
         long estimate = HttpBudget.costOf(request);
         cost = proxy.budget.heap.tryAcquire(estimate) ? estimate : 0;
     }
@@ -146,16 +142,16 @@ final class ProxyExchange {
         if (forwarded.protocol() == Domain.Protocol.H2C) {
             body.retainSent();
         }
-        connect(forwarded.isRetryable() ? UpstreamPool.Reuse.ANY : UpstreamPool.Reuse.RECENT);
+        connect();
     }
 
     private ForwardedRequest forwarded() {
         return Objects.requireNonNull(forwarded);
     }
 
-    private void connect(UpstreamPool.Reuse reuse) {
+    private void connect() {
         connecting = true;
-        connector.connect(forwarded(), reuse, () -> state == State.CONNECTING && !mayBeAbandoned(), this::onConnected);
+        connector.connect(forwarded(), retries.reuse(), () -> state == State.CONNECTING && !mayBeAbandoned(), this::onConnected);
     }
 
     /** A client that has half-closed may have left and sent the request again, so it must not wait for a task. */
@@ -181,10 +177,14 @@ final class ProxyExchange {
         target = selection.target();
         attempt = new RequestAttempt(proxy.counters.of(selection.target()), forwarded().visitor,
                 () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
-        newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
-        awaitResponse(site().timeout());
+        if (timeout == null) {
+            timeout = new ResponseTimeout(client.timer, site().timeout(), request.headers());
+        }
         task.write(forwarded().head());
+        if (!body.isEmpty()) {
+            task.write(body.take()); // No progress: an earlier transmission may have sent it too.
+        }
         flushRequest();
         task.channel().flush();
     }
@@ -227,9 +227,9 @@ final class ProxyExchange {
             return;
         }
         Upstream task = upstream;
-        if (task != null && !body.isEmpty() && (requestComplete || task.channel().isWritable())) {
+        if (task != null && !body.isEmpty() && (requestComplete || task.isWritable())) {
             if (state == State.AWAITING_RESPONSE) {
-                awaitResponse(site().timeout());
+                Objects.requireNonNull(timeout).onProgress();
                 Objects.requireNonNull(attempt).onRequestSent();
             }
             task.write(body.take());
@@ -238,7 +238,7 @@ final class ProxyExchange {
             task.channel().flush();
         }
         if (state != State.ENDED) {
-            client.setReading(task == null ? requestComplete : task.channel().isWritable());
+            client.setReading(task == null ? requestComplete : task.isWritable());
         }
     }
 
@@ -248,8 +248,9 @@ final class ProxyExchange {
     void onResponsePart(Object part) {
         if (part instanceof HttpObject object && object.decoderResult().isFailure()) {
             ReferenceCountUtil.release(part);
-            if (state == State.AWAITING_RESPONSE && Objects.requireNonNull(upstream).isReused()) {
-                onUpstreamClosed(); // The bytes may be a late surplus of the previous response.
+            if (state == State.AWAITING_RESPONSE
+                    && Objects.requireNonNull(upstream).failure() == RetryRule.Failure.STALE_CONNECTION) {
+                onUnanswered(); // The bytes may be a late surplus of the previous response.
             } else {
                 onBrokenResponse();
             }
@@ -275,8 +276,8 @@ final class ProxyExchange {
             ReferenceCountUtil.release(head);
             if (interim.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
                 switchProtocols(interim, newProtocol);
-            } else if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
-                var _ = client.channel.writeAndFlush(interim);
+            } else {
+                onInterimResponse(interim);
             }
             return;
         }
@@ -286,6 +287,15 @@ final class ProxyExchange {
             onResponseContent(whole);
         } else {
             var _ = client.channel.write(head);
+        }
+    }
+
+    private void onInterimResponse(FullHttpResponse interim) {
+        if (client.channel.isWritable()) { // Or they would pile up without end for a client that reads nothing.
+            Objects.requireNonNull(timeout).onProgress();
+        }
+        if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+            var _ = client.channel.writeAndFlush(interim);
         }
     }
 
@@ -353,7 +363,7 @@ final class ProxyExchange {
         if (writable) {
             client.timer.suspend();
         } else {
-            client.timer.restart(HttpLimits.SILENCE_TIMEOUT);
+            client.timer.restartUntilStalled();
         }
         upstream.channel().config().setAutoRead(writable);
     }
@@ -375,29 +385,26 @@ final class ProxyExchange {
     void onUpstreamClosed() {
         if (state == State.UPGRADED) {
             truncate();
-        } else if (state == State.AWAITING_RESPONSE && Objects.requireNonNull(upstream).isUnprocessed()) {
-            onUnprocessed();
-        } else if (state == State.AWAITING_RESPONSE && forwarded().isRetryable()
-                && newConnections < MAX_NEW_CONNECTIONS) {
-            // A server may close an idle connection at any time, so only the failure of a new one is its fault.
-            if (!Objects.requireNonNull(upstream).isReused()) {
-                countBrokenConnection();
-                forwarded().stickyTask.ifPresent(sticky -> sticky.avoid(target));
-            }
-            retry();
+        } else if (state == State.AWAITING_RESPONSE) {
+            onUnanswered();
         } else {
             onBrokenResponse();
         }
     }
 
-    /** An HTTP/2 server may end a connection after any request. That is no error, unless it serves none at all. */
-    private void onUnprocessed() {
-        if (unprocessedRetries++ == MAX_UNPROCESSED_RETRIES) {
-            onBrokenResponse();
-        } else if (body.rewind()) {
-            newConnections -= Objects.requireNonNull(upstream).isReused() ? 0 : 1;
+    private void onUnanswered() {
+        RetryRule.Failure failure = Objects.requireNonNull(upstream).failure();
+        if (failure == RetryRule.Failure.STALE_CONNECTION) {
+            proxy.pool(client.channel).onStaleConnection(target);
+        }
+        RetryRule.Decision decision = retries.onFailure(failure, body.isRewindable());
+        if (decision.isTaskError()) {
+            countBrokenConnection();
+            forwarded().stickyTask.ifPresent(sticky -> sticky.avoid(target));
+        }
+        if (decision.action() == RetryRule.Action.RETRY) {
             retry();
-        } else if (client instanceof Http2Downstream http2) {
+        } else if (decision.action() == RetryRule.Action.REFUSE && client instanceof Http2Downstream http2) {
             detachUpstream(Upstream::abort);
             end();
             http2.refuse();
@@ -410,8 +417,8 @@ final class ProxyExchange {
         detachUpstream(Upstream::abort);
         attempt = null;
         state = State.CONNECTING;
-        client.timer.suspend();
-        connect(UpstreamPool.Reuse.NONE);
+        body.rewind();
+        connect();
     }
 
     private void onBrokenResponse() {
@@ -450,35 +457,18 @@ final class ProxyExchange {
         }
     }
 
-    private void awaitResponse(Duration timeout) {
-        client.timer.restart(
-                timeout.compareTo(HttpLimits.NODE_CHECK_INTERVAL) < 0 ? timeout : HttpLimits.NODE_CHECK_INTERVAL);
-    }
-
-    /** On a pooled connection, nothing else shows that the task's node has died. */
-    private void onResponseLate(Duration remaining) {
-        if (proxy.pool(client.channel).dialer().checkNode(target) && forwarded().isRetryable()
-                && proxy.loadBalancer.hasResponsiveTarget(site().domain())) {
-            retry();
-        } else {
-            awaitResponse(remaining);
-        }
-    }
-
     void onTimeout() {
-        if (state == State.AWAITING_RESPONSE) {
-            Duration remaining = site().timeout().minus(Objects.requireNonNull(attempt).elapsed());
-            if (remaining.isPositive()) {
-                onResponseLate(remaining);
-                return;
+        if (timeout == null || (state != State.CONNECTING && state != State.AWAITING_RESPONSE)) {
+            fail(HttpResponseStatus.REQUEST_TIMEOUT); // The client has stalled.
+        } else if (!timeout.tryContinue()) {
+            boolean waitsForTask = upstream == null || requestComplete || !upstream.channel().isWritable();
+            if (waitsForTask && attempt != null) {
+                attempt.countUnanswered();
             }
+            fail(timeout.status(waitsForTask));
+        } else if (state == State.AWAITING_RESPONSE && connector.shouldLeave(site(), target) && retries.tryRepeat()) {
+            retry();
         }
-        boolean waitsForTask = state == State.AWAITING_RESPONSE
-                && (requestComplete || !Objects.requireNonNull(upstream).channel().isWritable());
-        if (waitsForTask) {
-            Objects.requireNonNull(attempt).countUnanswered();
-        }
-        fail(waitsForTask ? HttpResponseStatus.GATEWAY_TIMEOUT : HttpResponseStatus.REQUEST_TIMEOUT);
     }
 
     /** Responds with the status, or aborts the response if it has begun. */

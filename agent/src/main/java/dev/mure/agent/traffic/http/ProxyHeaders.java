@@ -114,13 +114,12 @@ final class ProxyHeaders {
         }
         headers.set(HOST, forward.target().authority());
         String chain = peer;
-        String client = peer;
+        String client = clientOf(headers, forward, peer);
         boolean secure = forward.secure();
         if (forward.trusted()) {
             if (headers.contains(FORWARDED_FOR)) {
                 String earlier = String.join(", ", headers.getAll(FORWARDED_FOR));
                 chain = earlier + ", " + peer;
-                client = findClient(headers, forward.host()).map(NetUtil::toAddressString).orElse(peer);
             }
             if (headers.contains(FORWARDED_PROTO)) {
                 secure = isForwardedFromTls(headers);
@@ -135,6 +134,13 @@ final class ProxyHeaders {
         }
         setIfAbsent(headers, FORWARDED_HOST, forward.target().authority());
         setIfAbsent(headers, FORWARDED_PORT, portOf(firstValue(headers.get(FORWARDED_HOST)), secure));
+    }
+
+    /** Returns the client's address. The result is the same before and after {@link #prepareRequest}. */
+    static String clientOf(HttpHeaders request, Routing.Forward forward, String peer) {
+        return forward.trusted() && request.contains(FORWARDED_FOR)
+                ? findClient(request, forward.host()).map(NetUtil::toAddressString).orElse(peer)
+                : peer;
     }
 
     /**
@@ -181,6 +187,22 @@ final class ProxyHeaders {
             date = current;
         }
         response.add(HttpHeaderNames.DATE, current.text());
+    }
+
+    /** Labels a body that has a transfer coding such as gzip. HTTP/2 has none, and few clients understand any. */
+    static void moveTransferCodings(HttpHeaders response) {
+        if (!response.contains(HttpHeaderNames.TRANSFER_ENCODING)) {
+            return;
+        }
+        for (String codings : response.getAll(HttpHeaderNames.TRANSFER_ENCODING)) {
+            for (String entry : codings.split(",")) {
+                String coding = entry.strip();
+                if (!coding.isEmpty() && !HttpHeaderValues.CHUNKED.contentEqualsIgnoreCase(coding)
+                        && !HttpHeaderValues.IDENTITY.contentEqualsIgnoreCase(coding)) {
+                    response.add(HttpHeaderNames.CONTENT_ENCODING, coding);
+                }
+            }
+        }
     }
 
     static void addUpgrade(HttpHeaders headers, String protocols) {

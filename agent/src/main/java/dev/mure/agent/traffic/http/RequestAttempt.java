@@ -34,11 +34,6 @@ final class RequestAttempt {
         sentNanos = System.nanoTime();
     }
 
-    /** Returns the time since the request, or the last part of its body, was sent. */
-    Duration elapsed() {
-        return Duration.ofNanos(System.nanoTime() - sentNanos);
-    }
-
     /** Counts the request with the time that the client has waited. */
     void count() {
         if (pending && counter.isPresent()) {

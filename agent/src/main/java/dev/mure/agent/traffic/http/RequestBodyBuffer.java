@@ -36,11 +36,12 @@ final class RequestBodyBuffer {
         }
     }
 
-    /** Puts back everything that was taken, or returns false if there is no copy of it. */
-    boolean rewind() {
-        if (!rewindable) {
-            return false;
-        }
+    boolean isRewindable() {
+        return rewindable;
+    }
+
+    /** Puts back the copy of what was taken. */
+    void rewind() {
         if (sentData != null) {
             if (data != null) {
                 sentData.writeBytes(data);
@@ -52,7 +53,6 @@ final class RequestBodyBuffer {
         if (trailers == null) {
             trailers = sentTrailers;
         }
-        return true;
     }
 
     /** Takes over the content. */

@@ -5,9 +5,11 @@ import dev.mure.v1.RouteTarget;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,6 +42,10 @@ final class ResponseEditor {
     /** Chooses the encoding of a final response's body. */
     void startBody(HttpResponse head, ForwardedRequest forwarded) {
         ProxyHeaders.addDate(head.headers());
+        ProxyHeaders.moveTransferCodings(head.headers());
+        if (status == HttpResponseStatus.NO_CONTENT.code()) {
+            head.headers().remove(HttpHeaderNames.CONTENT_LENGTH); // HTTP/2 clients would miss the announced body.
+        }
         if (forwarded.route.site().domain().getCompress()) {
             compressor = ResponseCompressor.start(request, forwarded.cachedEtags, head, client.connection.proxy.budget,
                     client.channel.alloc());
@@ -80,7 +86,7 @@ final class ResponseEditor {
         }
         if (route != null && route.site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.
-            accessLog.info("{} {} {} {} {} {}B {}ms", client.connection.peerText(), request.method(),
+            accessLog.info("{} {} {} {} {} {}B {}ms", ProxyHeaders.clientOf(request.headers(), route, client.connection.peerText()), request.method(),
                     route.target().host(), route.target().path(), status == 0 ? "-" : status, bytes,
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }

@@ -39,6 +39,15 @@ final class TaskConnector {
                 onResult);
     }
 
+    /**
+     * True if the node of a task that is late has died, and another task could respond. On a pooled connection, nothing
+     * else shows that.
+     */
+    boolean shouldLeave(Site site, RouteTarget task) {
+        return proxy.pool(client.channel).dialer().checkNode(task)
+                && proxy.loadBalancer.hasResponsiveTarget(site.domain());
+    }
+
     private void countIfRefused(RouteTarget task, Optional<Visitor> visitor, @Nullable Throwable failure) {
         if (TaskRefusedException.isCauseOf(failure) && !refusingRevisions.contains(task.getRevision())) {
             refusingRevisions = new HashSet<>(refusingRevisions);

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.ReferenceCountUtil;
-import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 abstract class Upstream extends ChannelInboundHandlerAdapter {
     private final HttpBudget budget;
     private @Nullable ProxyExchange exchange;
+    private boolean writeFailed;
 
     Upstream(HttpBudget budget) {
         this.budget = budget;
@@ -22,11 +22,11 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
 
     abstract Channel channel();
 
-    /** True if the connection was idle before, so that the task may have closed it just now. */
-    abstract boolean isReused();
+    /** Tells why the exchange has ended without a response. */
+    abstract RetryRule.Failure failure();
 
-    /** True if the task has not acted on the request and never will, so that any request can be retried. */
-    abstract boolean isUnprocessed();
+    /** True if a write that has failed in this way is followed by the task's remaining data, and then by the end. */
+    abstract boolean isReadableAfter(Throwable writeFailure);
 
     /** Gives the connection back for other requests. */
     abstract void release();
@@ -57,19 +57,37 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
         exchange = null;
     }
 
+    /** True if the task can take more, or takes nothing any more, so that the rest of the request is discarded. */
+    final boolean isWritable() {
+        return writeFailed || channel().isWritable();
+    }
+
+    final boolean hasWriteFailed() {
+        return writeFailed;
+    }
+
     /** A failure is reported later, because the exchange may be in the middle of a step. */
     final void write(Object message) {
+        if (writeFailed) {
+            ReferenceCountUtil.release(message);
+            return;
+        }
         ProxyExchange writer = exchange;
         var _ = channel().write(message).addListener(written -> {
-            // The task may have responded before it closed, and that response has yet to be read.
-            if (!written.isSuccess() && !(written.cause() instanceof IOException && channel().isActive())) {
-                channel().eventLoop().execute(() -> onWriteFailed(writer));
+            if (!written.isSuccess() && !writeFailed) {
+                writeFailed = true;
+                channel().eventLoop().execute(() -> onWriteFailed(writer, written.cause()));
             }
         });
     }
 
-    private void onWriteFailed(@Nullable ProxyExchange writer) {
-        if (writer != null && writer.equals(exchange)) {
+    private void onWriteFailed(@Nullable ProxyExchange writer, Throwable cause) {
+        if (writer == null || !writer.equals(exchange)) {
+            return;
+        }
+        if (channel().isActive() && isReadableAfter(cause)) {
+            writer.flushRequest(); // The task may have responded early, and that response has yet to be read.
+        } else {
             onClosed();
         }
     }

@@ -24,11 +24,11 @@ final class UpstreamPool {
     /** Shorter than the keep-alive timeouts of servers, the shortest common one being Gunicorn's 2 s. */
     private static final long RECENT_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** The idle connections that a request may use. */
+    /** The open connections that a request may use. */
     enum Reuse {
         ANY,
         /** Only those that the task is not about to close, because the request cannot be retried. */
-        RECENT, NONE
+        RELIABLE, NONE
     }
 
     /** Identified by the task and its port; the rest of the target may change. */
@@ -57,6 +57,7 @@ final class UpstreamPool {
     private final EventLoop loop;
     private final TaskDialer dialer;
     private final HttpBudget budget;
+    private final SilentClosers silentClosers;
     private final Predicate<RouteTarget> isRouted;
     /** The most recently used last. */
     private final Map<Key, Deque<Http1Upstream>> idle = new HashMap<>();
@@ -66,10 +67,11 @@ final class UpstreamPool {
     /**
      * @param isRouted tests whether a task still gets requests; only then are its connections retained
      */
-    UpstreamPool(EventLoop loop, TaskDialer dialer, HttpBudget budget, Predicate<RouteTarget> isRouted) {
+    UpstreamPool(EventLoop loop, TaskDialer dialer, HttpBudget budget, SilentClosers silentClosers, Predicate<RouteTarget> isRouted) {
         this.loop = loop;
         this.dialer = dialer;
         this.budget = budget;
+        this.silentClosers = silentClosers;
         this.isRouted = isRouted;
     }
 
@@ -80,17 +82,38 @@ final class UpstreamPool {
     CompletableFuture<Upstream> acquire(String service, RouteTarget target, int port, Domain.Protocol protocol,
             Reuse reuse) {
         Key key = new Key(service, target, port);
+        boolean needsNew =
+                reuse == Reuse.NONE || (reuse == Reuse.RELIABLE && silentClosers.contains(target.getTaskId()));
         if (protocol == Domain.Protocol.H2C) {
-            return openStream(key);
+            return needsNew ? openUnsharedStream(key) : openStream(key);
         }
         Deque<Http1Upstream> connections = idle.get(key);
-        Http1Upstream last = connections == null || reuse == Reuse.NONE ? null : connections.peekLast();
-        if (connections != null && last != null
-                && (reuse == Reuse.ANY || System.nanoTime() - last.idleSinceNanos() < RECENT_NANOS)) {
-            connections.removeLast().onAcquired();
-            return CompletableFuture.completedFuture(last);
+        if (connections != null && !connections.isEmpty()) {
+            if (needsNew) {
+                connections.getFirst().finish(); // Or idle connections would pile up, and tie up the task's workers.
+            } else if (reuse == Reuse.ANY || isRecent(connections.getLast().idleSinceNanos())) {
+                Http1Upstream last = connections.removeLast();
+                last.onAcquired();
+                return CompletableFuture.completedFuture(last);
+            }
         }
         return dial(key).thenApply(channel -> new Http1Upstream(this, key, channel, budget));
+    }
+
+    private static boolean isRecent(long idleSinceNanos) {
+        return System.nanoTime() - idleSinceNanos < RECENT_NANOS;
+    }
+
+    /** Records that a task has ended a connection that had a new request, and had not announced that. */
+    void onStaleConnection(RouteTarget task) {
+        silentClosers.add(task.getTaskId());
+    }
+
+    /** Records that a task has ended an idle connection. If that was soon, it could have cost a request. */
+    void onIdleConnectionEnded(RouteTarget task, long idleSinceNanos) {
+        if (isRecent(idleSinceNanos)) {
+            silentClosers.add(task.getTaskId());
+        }
     }
 
     /** Opens another connection if all are at the task's limit of streams, but only one at a time. */
@@ -106,9 +129,7 @@ final class UpstreamPool {
             return task.opening.thenCompose(_ -> openStream(key));
         }
         CompletableFuture<Upstream> first = dial(key).thenCompose(channel -> {
-            var _ = channel.closeFuture().addListener(_ -> onConnectionClosed(key));
-            Http2TaskConnection connection =
-                    new Http2TaskConnection(channel, budget, task.streamLimit, limit -> task.streamLimit = limit);
+            Http2TaskConnection connection = startHttp2(key, channel, task);
             task.connections.add(connection);
             return openStream(key, connection);
         });
@@ -124,15 +145,38 @@ final class UpstreamPool {
         return stream;
     }
 
+    private CompletableFuture<Upstream> openUnsharedStream(Key key) {
+        return dial(key).thenCompose(channel -> {
+            Http2TaskConnection connection = startHttp2(key, channel, new Multiplexed());
+            CompletableFuture<Upstream> stream = connection.openStream();
+            connection.retire();
+            return stream;
+        });
+    }
+
+    private Http2TaskConnection startHttp2(Key key, Channel channel, Multiplexed task) {
+        var _ = channel.closeFuture().addListener(_ -> onConnectionClosed(key));
+        return new Http2TaskConnection(channel, budget, task.streamLimit, limit -> task.streamLimit = limit,
+                idleSinceNanos -> onIdleConnectionEnded(key.target, idleSinceNanos));
+    }
+
     private CompletableFuture<Channel> dial(Key key) {
         if (!budget.tryAcquireTaskConnection(key.service)) {
             return CompletableFuture.failedFuture(new IOException("this node has too many connections to tasks"));
         }
-        return dialer.connectForRequests(loop, key.target, key.port).whenComplete((_, failure) -> {
-            if (failure != null) {
+        return dialer.connectForRequests(loop, key.target, key.port).whenComplete((channel, failure) -> {
+            if (failure == null) {
+                channel.config().setAutoClose(false); // A failed write must not discard a response that is unread.
+            } else {
                 onConnectionClosed(key);
             }
         });
+    }
+
+    /** Gives up a connection on which both sides have finished sending, so that its tunnel can be reused. */
+    void releaseFinished(Key key, Channel channel) {
+        channel.config().setAutoClose(true);
+        dialer.release(key.target, channel);
     }
 
     /** Tests whether the task's node can be reached. Concurrent callers share one probe. */

@@ -47,9 +47,7 @@ final class ProxyExchange {
     private final RetryRule retries;
     private final TaskConnector connector;
     private final ResponseEditor editor;
-    /** The amount charged to the budget; 0 if the budget had no room, or once it is released. */
-    private long cost;
-    private boolean attributed;
+    private final RequestCharge charge;
     private State state = State.CONNECTING;
     private boolean connecting;
     private boolean requestComplete;
@@ -76,8 +74,7 @@ final class ProxyExchange {
                 && (HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) > 0));
         requestComplete = !hasBody;
         retries = new RetryRule(ForwardedRequest.isRepeatable(request, hasBody));
-        long estimate = HttpBudget.costOf(request);
-        cost = proxy.budget.heap.tryAcquire(estimate) ? estimate : 0;
+        charge = new RequestCharge(proxy.budget, request);
     }
 
     HttpRequest request() {
@@ -85,7 +82,7 @@ final class ProxyExchange {
     }
 
     boolean isAdmitted() {
-        return cost > 0;
+        return charge.isAdmitted();
     }
 
     boolean isRequestComplete() {
@@ -133,11 +130,10 @@ final class ProxyExchange {
     }
 
     private void forward() {
-        if (!proxy.budget.tryAttribute(site().route().getServiceName(), cost)) {
+        if (!charge.tryAttribute(site().route().getServiceName())) {
             respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
             return;
         }
-        attributed = true;
         forwarded = new ForwardedRequest(request, hasBody, Objects.requireNonNull(route), client.connection.peerText());
         if (forwarded.protocol() == Domain.Protocol.H2C) {
             body.retainSent();
@@ -163,7 +159,7 @@ final class ProxyExchange {
         connecting = false;
         if (state != State.CONNECTING) {
             connected.ifPresent(unused -> unused.connection().release());
-            releaseCost();
+            charge.release();
         } else if (connected.isEmpty()) {
             respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
         } else {
@@ -175,8 +171,7 @@ final class ProxyExchange {
         state = State.AWAITING_RESPONSE;
         upstream = task;
         target = selection.target();
-        attempt = new RequestAttempt(proxy.counters.of(selection.target()), forwarded().visitor,
-                () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
+        attempt = connector.startAttempt(forwarded(), selection);
         task.attach(this);
         if (timeout == null) {
             timeout = new ResponseTimeout(client.timer, site().timeout(), request.headers());
@@ -329,11 +324,7 @@ final class ProxyExchange {
             proxy.streams(client.channel).add(target.getTaskId(), this);
         }
         editor.editHead(head, forwarded(), target);
-        if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
-            Objects.requireNonNull(attempt).countError();
-        } else {
-            Objects.requireNonNull(attempt).count();
-        }
+        Objects.requireNonNull(attempt).countResponse(head);
     }
 
     private void onResponseContent(HttpContent received) {
@@ -342,9 +333,7 @@ final class ProxyExchange {
             var _ = client.channel.write(content);
             return;
         }
-        if (ProxyHeaders.hasGrpcError(last.trailingHeaders())) {
-            Objects.requireNonNull(attempt).countError();
-        }
+        Objects.requireNonNull(attempt).countTrailers(last.trailingHeaders());
         boolean sentAll = requestComplete && body.isEmpty();
         detachUpstream(sentAll ? taskKeepsAlive ? Upstream::release : Upstream::finish : Upstream::abort);
         end();
@@ -399,7 +388,7 @@ final class ProxyExchange {
         }
         RetryRule.Decision decision = retries.onFailure(failure, body.isRewindable());
         if (decision.isTaskError()) {
-            countBrokenConnection();
+            Objects.requireNonNull(attempt).countBroken();
             forwarded().stickyTask.ifPresent(sticky -> sticky.avoid(target));
         }
         if (decision.action() == RetryRule.Action.RETRY) {
@@ -422,7 +411,7 @@ final class ProxyExchange {
     }
 
     private void onBrokenResponse() {
-        countBrokenConnection();
+        Objects.requireNonNull(attempt).countBroken();
         if (state == State.RESPONDING) {
             truncate();
         } else {
@@ -434,17 +423,6 @@ final class ProxyExchange {
         detachUpstream(Upstream::abort);
         end();
         client.abortAfterDelivery();
-    }
-
-    /**
-     * A task that has left the routes is being stopped, which is not its revision's fault. Nor is it that an HTTP/2
-     * server does not understand an upgrade.
-     */
-    private void countBrokenConnection() {
-        if (proxy.hosts().hasTarget(target.getTaskId())
-                && !(forwarded().upgrade.isPresent() && site().domain().getProtocol() == Domain.Protocol.H2C)) {
-            Objects.requireNonNull(attempt).countError();
-        }
     }
 
     /** Ends an upgraded connection or an event stream normally, so that its client reconnects. */
@@ -517,18 +495,8 @@ final class ProxyExchange {
             detachUpstream(state == State.UPGRADED ? Upstream::finish : Upstream::abort);
             end();
         }
-        releaseCost();
-    }
-
-    /** A pending connection attempt still references the request, and releases the cost itself. */
-    private void releaseCost() {
-        if (!connecting) {
-            if (attributed) {
-                proxy.budget.releaseAttributed(site().route().getServiceName(), cost);
-                attributed = false;
-            }
-            proxy.budget.heap.release(cost);
-            cost = 0;
+        if (!connecting) { // A pending connection attempt still references the request, and releases it itself.
+            charge.release();
         }
     }
 }

@@ -1,9 +1,13 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.http.RequestCounters.TaskCounter;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpStatusClass;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** One transmission of a request to a task. Counts it for the task's revision, at most once and with one error. */
@@ -14,18 +18,21 @@ final class RequestAttempt {
     private final Optional<TaskCounter> counter;
     private final Optional<Visitor> visitor;
     private final Supplier<CompletableFuture<Boolean>> nodeReachable;
+    private final BooleanSupplier mustRespond;
     private long sentNanos = System.nanoTime();
     private boolean pending = true;
     private boolean failed;
 
     /**
      * @param nodeReachable tests whether the task's node can be reached
+     * @param mustRespond tests whether a missing or broken response is the revision's fault
      */
     RequestAttempt(Optional<TaskCounter> counter, Optional<Visitor> visitor,
-            Supplier<CompletableFuture<Boolean>> nodeReachable) {
+            Supplier<CompletableFuture<Boolean>> nodeReachable, BooleanSupplier mustRespond) {
         this.counter = counter;
         this.visitor = visitor;
         this.nodeReachable = nodeReachable;
+        this.mustRespond = mustRespond;
         counter.ifPresent(task -> task.revision().addPending(1));
     }
 
@@ -34,8 +41,29 @@ final class RequestAttempt {
         sentNanos = System.nanoTime();
     }
 
+    void countResponse(HttpResponse head) {
+        if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
+            countError();
+        } else {
+            count();
+        }
+    }
+
+    void countTrailers(HttpHeaders trailers) {
+        if (ProxyHeaders.hasGrpcError(trailers)) {
+            countError();
+        }
+    }
+
+    /** Counts a response that the task has not given, or not completed. */
+    void countBroken() {
+        if (mustRespond.getAsBoolean()) {
+            countError();
+        }
+    }
+
     /** Counts the request with the time that the client has waited. */
-    void count() {
+    private void count() {
         if (pending && counter.isPresent()) {
             long now = System.nanoTime();
             counter.get().revision().countRequest(visitor, now - sentNanos, counter.get().isWarm(now));
@@ -43,7 +71,7 @@ final class RequestAttempt {
         close();
     }
 
-    void countError() {
+    private void countError() {
         count();
         if (!failed && counter.isPresent()) {
             counter.get().revision().countError(visitor);

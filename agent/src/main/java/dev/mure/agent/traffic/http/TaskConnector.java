@@ -3,6 +3,7 @@ package dev.mure.agent.traffic.http;
 import dev.mure.agent.traffic.ports.ConnectRetry;
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import dev.mure.agent.traffic.tunnel.TaskRefusedException;
+import dev.mure.v1.Domain;
 import dev.mure.v1.RouteTarget;
 import java.util.HashSet;
 import java.util.Optional;
@@ -12,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Selects a task for one request and connects to it, and counts the refusals. Runs on the client's event loop. */
+/** Selects a task for one request and connects to it, and has each attempt counted. Runs on the client's event loop. */
 final class TaskConnector {
     private final Downstream client;
     private final ProxyContext proxy;
@@ -37,6 +38,20 @@ final class TaskConnector {
                 (task, port) -> pool.acquire(site.route().getServiceName(), task, port, request.protocol(), reuse)
                         .whenComplete((_, failure) -> countIfRefused(task, request.visitor, failure)),
                 onResult);
+    }
+
+    /** Starts to count one transmission of the request. */
+    RequestAttempt startAttempt(ForwardedRequest request, Selection.Target selection) {
+        RouteTarget task = selection.target();
+        return new RequestAttempt(proxy.counters.of(task), request.visitor,
+                () -> proxy.pool(client.channel).isNodeReachable(task, selection.port()),
+                () -> mustRespond(task, request));
+    }
+
+    /** A task that has left the routes is being stopped. An HTTP/2 server need not understand an upgrade. */
+    private boolean mustRespond(RouteTarget task, ForwardedRequest request) {
+        return proxy.hosts().hasTarget(task.getTaskId())
+                && !(request.upgrade.isPresent() && request.route.site().domain().getProtocol() == Domain.Protocol.H2C);
     }
 
     /**

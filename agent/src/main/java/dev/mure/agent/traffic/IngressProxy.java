@@ -138,7 +138,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                 .orElse(tcpProxy);
         createHttpProxy = () -> httpProxy =
                 Optional.of(
-                        new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget, stallTimeout));
+                        new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget,
+                                stallTimeout));
         listeners = new PortListeners(this::desiredPorts, sockets, binding -> {
             PublishedPort port = binding.port();
             if (port.servesDomains()) {

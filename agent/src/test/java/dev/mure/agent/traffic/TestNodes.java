@@ -107,7 +107,8 @@ public final class TestNodes implements AutoCloseable {
         /** Called before each lookup of a task's address. */
         public volatile Runnable onTaskLookup = () -> {};
 
-        private TestNode(String id, NodeTls tls, TransparentReturnPath returnPath, FileDescriptorBudget budget, Duration stallTimeout)
+        private TestNode(String id, NodeTls tls, TransparentReturnPath returnPath, FileDescriptorBudget budget,
+                Duration stallTimeout)
                 throws InterruptedException {
             this.id = id;
             proxy = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {

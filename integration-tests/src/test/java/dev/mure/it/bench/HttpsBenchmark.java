@@ -173,7 +173,8 @@ final class HttpsBenchmark implements Benchmark {
                 double perSecond = mure.load(workload, "--duration=" + WARM_UP_RUN_SECONDS).perSecond();
                 long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
                 runs.add(new WarmUpRun(workload, seconds, perSecond));
-                BenchMain.progress("warm-up of " + mure.name() + ", " + seconds + " s: " + workload.label() + " " + (long) perSecond + "/s");
+                BenchMain.progress("warm-up of " + mure.name() + ", " + seconds + " s: " + workload.label() + " "
+                        + (long) perSecond + "/s");
             }
         }
         return runs;

@@ -75,7 +75,8 @@ final class SendQueues {
             log.debug("Cannot tell what clients have received", e);
         }
         for (Query query : batch) {
-            if (unacknowledged.containsKey(query.addresses) || query.reading == MAX_READINGS) {
+            if (unacknowledged.containsKey(query.addresses) || query.reading == MAX_READINGS
+                    || !query.socket.isActive()) {
                 answer(query, unacknowledged.getOrDefault(query.addresses, 0L));
             } else {
                 WAITING.add(new Query(query.socket, query.addresses, query.onResult, query.reading + 1));

@@ -236,7 +236,8 @@ final class Http1Downstream extends Downstream {
     }
 
     private void awaitRequest() {
-        timer.restartAfter(responseWritten, connection.proxy.isDraining() ? HttpLimits.DRAIN_GRACE : HttpLimits.IDLE_TIMEOUT);
+        timer.restartAfter(responseWritten,
+                connection.proxy.isDraining() ? HttpLimits.DRAIN_GRACE : HttpLimits.IDLE_TIMEOUT);
     }
 
     @Override

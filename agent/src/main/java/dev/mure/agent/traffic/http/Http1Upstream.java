@@ -90,7 +90,8 @@ final class Http1Upstream extends Upstream {
 
     @Override
     void release() {
-        if (state == State.OPEN && reusable && !inputEnded && !hasWriteFailed() && channel.isActive() && pool.offer(key, this)) {
+        if (state == State.OPEN && reusable && !inputEnded && !hasWriteFailed() && channel.isActive()
+                && pool.offer(key, this)) {
             idleSinceNanos = System.nanoTime();
             timer.restart(IDLE_TIMEOUT);
             channel.config().setAutoRead(true);

@@ -88,7 +88,8 @@ final class Http2ServerConnection extends ChannelInboundHandlerAdapter {
 
     private void onStreamClosed() {
         if (--streams == 0 && phase != Phase.ANNOUNCED && connection.channel.isActive()) {
-            timer.restartAfter(connection.channel.newSucceededFuture(), phase == Phase.OPEN ? HttpLimits.IDLE_TIMEOUT : HttpLimits.SILENCE_TIMEOUT);
+            timer.restartAfter(connection.channel.newSucceededFuture(),
+                    phase == Phase.OPEN ? HttpLimits.IDLE_TIMEOUT : HttpLimits.SILENCE_TIMEOUT);
         }
     }
 

@@ -70,7 +70,8 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
      * @param onStreamLimit gets each limit that the task states
      * @param onEndedWhileIdle gets the end of the last stream, if the task then closes without a GOAWAY
      */
-    Http2TaskConnection(Channel channel, HttpBudget budget, int streamLimit, IntConsumer onStreamLimit, LongConsumer onEndedWhileIdle) {
+    Http2TaskConnection(Channel channel, HttpBudget budget, int streamLimit, IntConsumer onStreamLimit,
+            LongConsumer onEndedWhileIdle) {
         this.onEndedWhileIdle = onEndedWhileIdle;
         this.streamLimit = streamLimit;
         this.onStreamLimit = onStreamLimit;

@@ -40,7 +40,8 @@ public final class HttpProxy implements AutoCloseable {
      * @param stallTimeout for a client that reads nothing
      */
     public HttpProxy(String nodeId, EventLoopGroup loops, HttpPorts ports, LoadBalancer loadBalancer,
-            TaskDialer dialer, ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors, Duration stallTimeout) {
+            TaskDialer dialer, ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors,
+            Duration stallTimeout) {
         this.loops = loops;
         this.ports = ports;
         context = new ProxyContext(loops, new RequestRouter(nodeId, ports.https()),

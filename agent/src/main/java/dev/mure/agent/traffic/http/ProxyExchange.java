@@ -147,7 +147,8 @@ final class ProxyExchange {
 
     private void connect() {
         connecting = true;
-        connector.connect(forwarded(), retries.reuse(), () -> state == State.CONNECTING && !mayBeAbandoned(), this::onConnected);
+        connector.connect(forwarded(), retries.reuse(), () -> state == State.CONNECTING && !mayBeAbandoned(),
+                this::onConnected);
     }
 
     /** A client that has half-closed may have left and sent the request again, so it must not wait for a task. */

@@ -86,7 +86,8 @@ final class ResponseEditor {
         }
         if (route != null && route.site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.
-            accessLog.info("{} {} {} {} {} {}B {}ms", ProxyHeaders.clientOf(request.headers(), route, client.connection.peerText()), request.method(),
+            accessLog.info("{} {} {} {} {} {}B {}ms",
+                    ProxyHeaders.clientOf(request.headers(), route, client.connection.peerText()), request.method(),
                     route.target().host(), route.target().path(), status == 0 ? "-" : status, bytes,
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }

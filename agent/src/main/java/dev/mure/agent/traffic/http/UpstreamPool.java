@@ -67,7 +67,8 @@ final class UpstreamPool {
     /**
      * @param isRouted tests whether a task still gets requests; only then are its connections retained
      */
-    UpstreamPool(EventLoop loop, TaskDialer dialer, HttpBudget budget, SilentClosers silentClosers, Predicate<RouteTarget> isRouted) {
+    UpstreamPool(EventLoop loop, TaskDialer dialer, HttpBudget budget, SilentClosers silentClosers,
+            Predicate<RouteTarget> isRouted) {
         this.loop = loop;
         this.dialer = dialer;
         this.budget = budget;

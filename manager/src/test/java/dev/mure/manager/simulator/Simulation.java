@@ -17,6 +17,7 @@ import dev.mure.manager.state.events.EventReplay;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.RollbackServiceRequest;
@@ -361,8 +362,9 @@ final class Simulation {
             before.leavingTasks().forEach(task -> affectedNodes.add(task.getNodeId()));
         }
         for (Service service : after.services()) {
-            if (TaskPolicies.hasPrimaryCommand(after, service)) {
-                // Role queries depend on the rollout, and on other tasks.
+            // Role queries depend on the rollout, and on other tasks.
+            if (TaskPolicies.hasPrimaryCommand(after, service)
+                    || !hooksOf(before, service).equals(hooksOf(after, service))) {
                 after.tasksOfService(service.getId()).forEach(task -> affectedNodes.add(task.getNodeId()));
             }
         }
@@ -373,6 +375,11 @@ final class Simulation {
                 }
             }
         }
+    }
+
+    private static List<LifecycleHook> hooksOf(ClusterState state, Service service) {
+        return state.revision(service.getId(), service.getRevision())
+                .map(revision -> revision.getTask().getPreStopList()).orElse(List.of());
     }
 
     private List<Mutation> bootstrapMutations(ClusterState state) {

@@ -141,14 +141,17 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
                 "A=new");
     }
 
-    @Test
-    void setsOneStopHookOrNone() throws IOException {
+    @ParameterizedTest
+    @CsvSource(quoteCharacter = '`', value = {"flush 'all of it', flush|all of it", "``, ``"})
+    void replacesTheStopHooksWithOneOrNone(String command, String expected) throws IOException {
         manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT)).build());
+        ServiceSpec.Builder current = CURRENT.toBuilder();
+        current.getTaskBuilder().addPreStopBuilder().addCommand("old");
 
-        assertThat(update("--pre-stop", "flush 'all of it'").getTask().getPreStopList()).singleElement()
-                .satisfies(hook -> assertThat(hook.getCommandList()).containsExactly("flush", "all of it"));
-        assertThat(update("--pre-stop", "").getTask().getPreStopList()).isEmpty();
+        assertThat(updateOf(current.build(), "--pre-stop", command).getTask().getPreStopList())
+                .map(hook -> String.join("|", hook.getCommandList()))
+                .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
     }
 
     @Test

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Node;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.TreeSet;
@@ -61,6 +63,18 @@ class HostnameRoutesTest {
                 .setSlot(1).addAllAddresses(old.getAddressesList()).setHostname("db").build());
 
         assertThat(currentRoute(web.observe(old, TaskState.TASK_STATE_SHUTDOWN)).getWithdrawnList()).isEmpty();
+    }
+
+    @Test
+    void aKeptTaskKeepsItsNameButGetsNoTraffic() {
+        start("v1", "db");
+        web.update(spec -> spec.setUnhealthyAction(TaskSpec.UnhealthyAction.KEEP)).settleFor(30_000);
+
+        Route kept =
+                currentRoute(web.runningWith(web.newest(1), ContainerStatus.newBuilder().setUnhealthy(true).build()));
+
+        assertThat(kept.getTargetsList()).isEmpty();
+        assertThat(kept.getWithdrawnList()).map(RouteTarget::getHostname).containsExactly("db");
     }
 
     @Test

@@ -319,7 +319,7 @@ class ServiceCreateTest extends TestWithManager {
         "-p mode=host,published=8080 img|invalid value \"mode=host,published=8080\" for --publish: expected 8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of mode=host, protocol=udp, only-at=ADDRESS, client-address=kept",
         "-p mode=host,target=80,published=80000 img|invalid value \"mode=host,target=80,published=80000\" for --publish: expected port numbers from 1 to 65535",
         "-p mode=host,target=80,protocol=sctp img|invalid value \"mode=host,target=80,protocol=sctp\" for --publish: expected protocol=tcp or protocol=udp",
-        "--env =x img|invalid value \"=x\" for --env: expected KEY=VALUE or KEY",
+        "--env =x img|invalid value \"=…\" for --env: expected KEY=VALUE or KEY",
         "--label =x img|invalid value \"=x\" for --label: expected KEY=VALUE",
         "--env-file /no/such/file img|no such file in --env-file: /no/such/file",
         "--frobnicate img|unknown flag: --frobnicate",

@@ -105,7 +105,7 @@ class PrimarySimulationTest {
                 if (happensEvery(15_000)) {
                     simulation.changeLeader();
                 }
-                if (checksFail && happensEvery(8_000)) {
+                if (checksFail && happensEvery(2_000)) {
                     flipHealthOfOldTask();
                 }
             }

@@ -278,7 +278,9 @@ export function describeEvent({ action, type, attributes = [] }) {
     changes,
     ...(action === 'task-failed' ? describeEndedTasks('failed', values) : {}),
     ...(action === 'task-killed' ? describeEndedTasks('killed', values) : {}),
-    ...(action === 'hook-failed' ? { description: `had a failed stop hook on ${values['task.node']}`, reason: values['task.hook'] ?? '' } : {}),
+    ...(action === 'hook-failed'
+      ? { description: `had a failed stop hook on ${values['task.node']}`, reason: values['task.hook'] ?? '' }
+      : {}),
     ...('run.result' in values ? { description: `failed its run ${values['run.number']}`, reason: values['run.error'] ?? '' } : {}),
     ...(type === 'domain' ? describeDomainEvent(values) : {}),
     ...(type === 'service' && 'problem.new' in values ? describeRequestsEvent(values) : {}),

@@ -42,7 +42,6 @@ final class HookKeys {
     }
 
     static LifecycleHook read(YamlValue hook, WarningCollector warnings) {
-        YamlValue _ = hook.getRequired("command");
         LifecycleHook.Builder result = HOOK.fill(hook, LifecycleHook.newBuilder(), warnings);
         hook.get(ENVIRONMENT).filter(YamlValue::isPresent).entries()
                 .forEach((name, value) -> result.addEnv(name + '=' + value.text()));
@@ -51,6 +50,7 @@ final class HookKeys {
 
     static YamlValue write(LifecycleHook hook) {
         List<YamlValue> variables = hook.getEnvList().stream().map(YamlValue::of).toList();
-        return HOOK.write(hook).withUnlessEmpty(ENVIRONMENT, CommonSyntaxes.parseKeyValues(YamlValue.of(variables)));
+        return HOOK.write(hook).withUnlessEmpty(ENVIRONMENT,
+                CommonSyntaxes.parseKeyValues(YamlValue.of(variables)).filter(YamlValue::isPresent));
     }
 }

@@ -70,6 +70,9 @@ final class ServiceWriter {
         for (String field : remainingDiff(service).get("task").get("container").entries().keySet()) {
             service = service.without(KEYS_BY_LIST_FIELD.getOrDefault(field, ""));
         }
+        if (remainingDiff(service).get("task").has(HookKeys.PRE_STOP)) {
+            service = service.without(HookKeys.PRE_STOP);
+        }
         return service
                 .withUnlessEmpty(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY),
                         remainingDiff(service), _ -> CommonSyntaxes.ANY));

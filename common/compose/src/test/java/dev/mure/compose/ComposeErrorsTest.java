@@ -48,7 +48,7 @@ class ComposeErrorsTest {
             cpus: 0,5                              | cpus: invalid value "0,5": expected a number of CPUs
             stop_grace_period: 1min                | stop_grace_period: invalid value "1min": expected a duration
             tty: "a\\e\\n"                         | tty: invalid value "a<U+001B><U+000A>": expected true or false
-            pre_stop: [{user: root}]               | pre_stop.command: is missing
+            pre_stop: [{user: root}]               | pre_stop: the command is missing
             pre_stop: [{comand: flush}]            | pre_stop.comand: unknown key: did you mean command?
             pre_stop: flush                        | pre_stop: expected
             restart: allways                       | restart: invalid value "allways": expected one of no, always

@@ -75,7 +75,12 @@ final class HttpsBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--rounds", "--seconds", "--warm-up", "--idle", "--previous");
+        return List.of("--rounds", "--seconds", "--warm-up", "--idle");
+    }
+
+    @Override
+    public List<String> flags() {
+        return List.of("--previous");
     }
 
     @Override

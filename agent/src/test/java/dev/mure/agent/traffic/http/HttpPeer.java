@@ -24,12 +24,14 @@ import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2ResetFrame;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import io.netty.handler.codec.http2.Http2StreamChannelOption;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -85,6 +87,13 @@ final class HttpPeer {
             while (!written.isDone()) {
                 readSocket();
             }
+        }
+    }
+
+    /** Sends a DATA frame without content, which the codec would leave out. HTTP/1.1 has nothing like it. */
+    void sendEmptyFrame() throws IOException {
+        if (exchange instanceof Http2StreamChannel stream) {
+            socket.getOutputStream().write(ByteBuffer.allocate(9).putInt(5, stream.stream().id()).array());
         }
     }
 

@@ -561,7 +561,7 @@ class ProxyBehavioursTest {
 
     private static void sendEmptyBody(HttpPeer peer) throws IOException {
         for (int i = 0; i < 10; i++) {
-            peer.send(new DefaultHttpContent(Unpooled.EMPTY_BUFFER));
+            peer.sendEmptyFrame();
         }
         peer.send(EMPTY_LAST_CONTENT);
     }

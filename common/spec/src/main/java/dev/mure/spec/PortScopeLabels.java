@@ -2,6 +2,7 @@ package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quote;
 
+import dev.mure.node.PortScopes;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
@@ -21,13 +22,14 @@ public final class PortScopeLabels {
     private PortScopeLabels() {}
 
     /**
-     * Returns the service's ingress ports with the scopes from its labels applied. A port's own scope takes precedence.
+     * Returns the service's ingress ports with the scopes from its labels applied. A port's own scope takes precedence,
+     * unless it is open at every IPv4 address.
      */
     static List<IngressPort> apply(ServiceSpec spec) {
         Map<String, String> scopes = scopes(spec);
         return spec.getEndpoint().getPortsList().stream()
-                .map(port -> port.getOnlyAt().isEmpty()
-                        ? port.toBuilder().setOnlyAt(scopes.getOrDefault(PREFIX + port.getPublishedPort(), "")).build()
+                .map(port -> PortScopes.coversIpv4(port.getOnlyAt())
+                        ? port.toBuilder().setOnlyAt(scopes.getOrDefault(PREFIX + port.getPublishedPort(), port.getOnlyAt())).build()
                         : port)
                 .toList();
     }

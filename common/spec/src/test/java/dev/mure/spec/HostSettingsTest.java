@@ -33,6 +33,7 @@ class HostSettingsTest {
             security_options: 'no-new-privileges:false'       | no-new-privileges=false | false
             security_options: 'apparmor=mine'                 | apparmor=mine           | true
             security_options: 'apparmor:unconfined'           | apparmor=unconfined     | false
+            security_options: 'apparmor:docker-default'       | apparmor=docker-default | false
             security_options: 'systempaths=unconfined'        | systempaths=unconfined  | false
             security_options: 'label:disable'                 | label=disable           | false
             security_options: 'label:level:s0'                | label=level:s0          | true

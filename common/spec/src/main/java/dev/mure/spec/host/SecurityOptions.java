@@ -11,7 +11,7 @@ public final class SecurityOptions {
     private static final String SECCOMP = "seccomp=";
     private static final Pattern BUILT_IN_SECCOMP = Pattern.compile("seccomp=(?:unconfined|builtin)");
     private static final Pattern PROFILE =
-            Pattern.compile("(?s)(?:seccomp|apparmor|label)=(?!(?:unconfined|disable)$).+");
+            Pattern.compile("(?s)(?:seccomp|apparmor|label)=(?!(?:unconfined|disable|docker-default)$).+");
     private static final Pattern VALID = Pattern.compile("(?s)no-new-privileges(?:=false)?|apparmor=\\S+"
             + "|seccomp=(?:unconfined|builtin|\\{.*\\})|label=(?:disable|(?:user|role|type|level|filetype):\\S+)"
             + "|systempaths=unconfined|writable-cgroups=(?:true|false)");
@@ -33,7 +33,10 @@ public final class SecurityOptions {
         return !normalize(option).equals(NO_NEW_PRIVILEGES);
     }
 
-    /** True if the option selects a profile or an SELinux label, without which the container may be less confined. */
+    /**
+     * True if the option selects a profile or an SELinux label, without which the container may be less confined. The
+     * engine applies AppArmor's {@code docker-default} unasked.
+     */
     static boolean isProfile(String option) {
         return PROFILE.matcher(normalize(option)).matches();
     }

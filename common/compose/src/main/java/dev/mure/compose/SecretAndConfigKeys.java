@@ -89,10 +89,12 @@ final class SecretAndConfigKeys {
                 .setName(target(value));
     }
 
-    /** Drops the source that another file gives an external object, as a file for development commonly does. */
+    /** Drops the source that an earlier file gives an external object, as a file for development commonly does. */
     static YamlValue withoutOverriddenSource(YamlValue declaration) {
         YamlValue external = declaration.get("external");
+        List<YamlValue> earlier = declaration.children().stream().takeWhile(value -> !value.equals(external)).toList();
         return declaration.filter(value -> !external.text().equals("true") || !SOURCES.contains(value.location().key())
+                || !earlier.contains(value)
                 || value.location().file().equals(external.location().file()));
     }
 

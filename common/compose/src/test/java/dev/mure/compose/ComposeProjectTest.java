@@ -148,6 +148,14 @@ class ComposeProjectTest {
     }
 
     @Test
+    void warnsOfALaterSourceThatAnExternalSecretIgnores() throws IOException {
+        Files.writeString(directory.resolve("base.yml"), WEB + "\nsecrets: {a: {external: true}, b: {file: key}}");
+
+        assertThat(load("include: [../base.yml]\nsecrets: {a: {file: key}, b: {external: true}}", true).warnings())
+                .singleElement().asString().contains("secrets.a.file: has no effect");
+    }
+
+    @Test
     void leavesOutTheFilesThatOnlyInactiveServicesUse() throws IOException {
         ComposeProject project = load("""
                 services:

@@ -17,7 +17,7 @@ final class Interpolation {
 
     /** Names no variable, because the name is probably a part of a password. */
     private static final String CUT_WORD = "a $ after a letter or digit begins a variable that is not set, as in ab$cd:"
-            + " write ab$$cd for the whole text, or ab${cd:-} for the cut one that Compose uses;"
+            + " double every $ for the whole text, as in ab$$cd, or write ab${cd:-} for the cut one that Compose uses;"
             + " a database may have been initialized with either";
 
     private final String text;

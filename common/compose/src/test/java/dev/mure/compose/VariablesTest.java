@@ -68,7 +68,8 @@ class VariablesTest {
 
         assertThatThrownBy(() -> load(keys).check()).isInstanceOf(ComposeException.class)
                 .hasMessageStartingWith(location)
-                .hasMessageContainingAll("ab$$cd for the whole", "ab${cd:-} for the cut", "initialized with either")
+                .hasMessageContainingAll("double every $ for the whole", "ab${cd:-} for the cut",
+                        "initialized with either")
                 .hasMessageNotContainingAny("hunter", "word9");
     }
 

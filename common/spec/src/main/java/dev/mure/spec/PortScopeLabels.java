@@ -29,7 +29,9 @@ public final class PortScopeLabels {
         Map<String, String> scopes = scopes(spec);
         return spec.getEndpoint().getPortsList().stream()
                 .map(port -> PortScopes.coversIpv4(port.getOnlyAt())
-                        ? port.toBuilder().setOnlyAt(scopes.getOrDefault(PREFIX + port.getPublishedPort(), port.getOnlyAt())).build()
+                        ? port.toBuilder()
+                                .setOnlyAt(scopes.getOrDefault(PREFIX + port.getPublishedPort(), port.getOnlyAt()))
+                                .build()
                         : port)
                 .toList();
     }

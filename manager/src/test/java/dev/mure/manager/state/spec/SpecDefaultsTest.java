@@ -68,8 +68,10 @@ class SpecDefaultsTest {
         ServiceSpec spec = SpecSamples.redis("db", "redis:3").toBuilder()
                 .addLabels(Label.newBuilder().setKey("mure.only-at.6379").setValue("127.0.0.1"))
                 .setEndpoint(EndpointSpec.newBuilder()
-                        .addPorts(IngressPort.newBuilder().setTargetPort(6379).setPublishedPort(6379).setOnlyAt("0.0.0.0"))
-                        .addPorts(IngressPort.newBuilder().setTargetPort(6379).setPublishedPort(6380).setOnlyAt("0.0.0.0")))
+                        .addPorts(IngressPort.newBuilder().setTargetPort(6379).setPublishedPort(6379)
+                                .setOnlyAt("0.0.0.0"))
+                        .addPorts(IngressPort.newBuilder().setTargetPort(6379).setPublishedPort(6380)
+                                .setOnlyAt("0.0.0.0")))
                 .build();
         assertThat(SpecDefaults.complete(spec).getEndpoint().getPortsList()).extracting(IngressPort::getOnlyAt)
                 .containsExactly("127.0.0.1", "0.0.0.0");

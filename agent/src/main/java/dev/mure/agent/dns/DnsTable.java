@@ -133,9 +133,13 @@ public record DnsTable(List<NetworkZone> networks, Map<String, DnsCaller> caller
     private Optional<DnsResult> resolveQualified(String clientAddress, DnsCaller caller, NetworkZone network,
             String name) {
         Optional<DnsResult.Addresses> found = find(caller.in(network, name), name);
-        return network.name().contains("_") || network.hasTask(name)
-                ? Optional.of(orNotFound(found))
-                : found.map(_ -> resolveExternal(clientAddress, caller, found));
+        if (found.isEmpty()) {
+            String topLevel = network.name().substring(network.name().lastIndexOf('.') + 1);
+            return topLevel.contains("_") ? Optional.of(new DnsResult.NotFound()) : Optional.empty();
+        }
+        return Optional.of(network.name().contains("_") || network.hasTask(name)
+                ? found.get()
+                : resolveExternal(clientAddress, caller, found));
     }
 
     private static DnsResult orNotFound(Optional<DnsResult.Addresses> found) {

@@ -124,6 +124,9 @@ class DnsTableTest {
         "127.64.1.2, web.shop_back,      127.65.0.5",
         "127.64.1.2, web.1.t1.shop_back, 127.65.1.5",
         "127.64.1.2, plain.shop_back,    unknown",
+        // A network may be named after an outside domain, whose other names stay there.
+        "127.67.9.9, keys.my_co.example, 127.67.0.5",
+        "127.67.9.9, shop.my_co.example, elsewhere",
         // An alias with a dot is no qualified name.
         "127.64.1.2, api.dev,            127.64.0.5",
         // The caller's stack comes first only in a network where it has that service.
@@ -149,7 +152,8 @@ class DnsTableTest {
                 .service(route("shop_db", attachment("shop_back", "127.65.0.6", "db")).setStack("shop"))
                 .service(route("test_db", attachment("dev", "127.64.0.7", "db"),
                         attachment("shop_back", "127.65.0.7", "db")).setStack("test"))
-                .service(route("keys", attachment("vault", "127.66.0.5")))
+                .network("my_co.example", "127.67.0.0/18", false)
+                .service(route("keys", attachment("vault", "127.66.0.5"), attachment("my_co.example", "127.67.0.5")))
                 .service(route("").setContainers(
                         AttachedContainers.newBuilder().addContainers(container("plain", "dev", "127.64.3.1"))))
                 .localTaskOf("shop_app", 1, address("dev", "127.64.1.2"), address("shop_back", "127.65.1.2"))

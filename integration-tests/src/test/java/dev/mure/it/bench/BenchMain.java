@@ -35,6 +35,7 @@ public final class BenchMain {
                 Map.entry("followers", new LogFollowersBenchmark()),
                 Map.entry("log-search", new LogSearchBenchmark()),
                 Map.entry("image-push", new ImagePushBenchmark()),
+                Map.entry("handover", new HandoverBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
                 Map.entry("https", new HttpsBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),

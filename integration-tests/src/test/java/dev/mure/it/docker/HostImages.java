@@ -101,6 +101,15 @@ public final class HostImages {
         createRedisImage(engine, "7", List.of(REDIS_SERVER));
     }
 
+    /** Creates {@code redis:7} and {@code redis:7.1} with a shell, which the official images have too. */
+    public static void createRedisWithShell(EngineApi engine) {
+        for (String tag : List.of("7", "7.1")) {
+            engine.importImage("redis", tag,
+                    archive(tag, List.of("sh", "grep", "sleep", "tail"), "/bin/busybox", REDIS_SERVER, REDIS_CLI),
+                    List.of(REDIS_SERVER), 6379);
+        }
+    }
+
     /** Creates {@link #POSTGRES} with the script {@code postgres-image} in this module's directory. */
     public static void createPostgres(EngineApi engine) {
         try {

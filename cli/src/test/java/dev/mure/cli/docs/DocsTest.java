@@ -28,7 +28,7 @@ class DocsTest {
     private static final Pattern COMMAND = Pattern.compile(
             "(?:^|[|;&($*]|=\\S*|\\broot|-u mure|ssh \\w+) *(?:\\./|[\\w/]*bin/)?(?<!-u )\\bmure ([^|;&)#>]*)");
     /** Flags of other programs that the docs mention without the program's name. */
-    private static final List<String> FOREIGN_FLAGS = List.of("--plugin");
+    private static final List<String> FOREIGN_FLAGS = List.of("--http-socket", "--plugin");
     private static final KnownTypes TYPES = new KnownTypes(Path.of(".."));
     /** Matches a possibly qualified class name, alone or followed by a member. */
     private static final Pattern CLASS = Pattern.compile("^@?(?:[a-z]\\w*\\.)*([A-Z]\\w*[a-z]\\w*)(?:[.#(]|$)");

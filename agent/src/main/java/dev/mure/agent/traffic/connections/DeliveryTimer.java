@@ -55,7 +55,7 @@ public final class DeliveryTimer {
      * Returns how long a client may show no progress. It acknowledges nothing while it reads from its own buffers, so
      * it gets more time if those may hold more.
      */
-    static Duration patience(Duration stallTimeout, long deliveredBytes) {
+    static Duration allowedSilence(Duration stallTimeout, long deliveredBytes) {
         long buffered =
                 Math.clamp(deliveredBytes, BYTES_PER_STALL_TIMEOUT, MAX_STALL_TIMEOUTS * BYTES_PER_STALL_TIMEOUT);
         return Duration.ofMillis(stallTimeout.toMillis() * buffered / BYTES_PER_STALL_TIMEOUT);
@@ -166,7 +166,7 @@ public final class DeliveryTimer {
             if (recordProgress(unacknowledged)) {
                 progressNanos = now;
             }
-            long remainingNanos = patience(stallTimeout, delivered).toNanos() - (now - progressNanos);
+            long remainingNanos = allowedSilence(stallTimeout, delivered).toNanos() - (now - progressNanos);
             if (remainingNanos > 0) {
                 scheduleSample(now, Math.min(remainingNanos, timeout.toNanos()));
             } else {

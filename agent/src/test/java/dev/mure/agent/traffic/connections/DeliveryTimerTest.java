@@ -18,13 +18,13 @@ class DeliveryTimerTest {
             fills a buffer of 6 MB, then 2 kB/s  | 20000000 | 230
             """)
     void outlastsThePausesOfASlowClient(String client, long deliveredBytes, long pauseSeconds) {
-        assertThat(DeliveryTimer.patience(DeliveryTimer.STALL_TIMEOUT, deliveredBytes)).as(client)
+        assertThat(DeliveryTimer.allowedSilence(DeliveryTimer.STALL_TIMEOUT, deliveredBytes)).as(client)
                 .isGreaterThan(Duration.ofSeconds(pauseSeconds));
     }
 
     @Test
     void waitsForOneToFiveMinutes() {
-        assertThat(DeliveryTimer.patience(DeliveryTimer.STALL_TIMEOUT, 0)).hasMinutes(1);
-        assertThat(DeliveryTimer.patience(DeliveryTimer.STALL_TIMEOUT, Long.MAX_VALUE)).hasMinutes(5);
+        assertThat(DeliveryTimer.allowedSilence(DeliveryTimer.STALL_TIMEOUT, 0)).hasMinutes(1);
+        assertThat(DeliveryTimer.allowedSilence(DeliveryTimer.STALL_TIMEOUT, Long.MAX_VALUE)).hasMinutes(5);
     }
 }

@@ -62,6 +62,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -101,10 +102,12 @@ class AccessMatrixTest {
                     .build());
         }
         state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
+        // A second passes between any two calls, so that the rate limit of anonymous callers never applies.
+        AtomicLong nanos = new AtomicLong();
+        AccessControl access =
+                new AccessControl(state, InstantSource.system(), () -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)));
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
-                new AccessControl(state, InstantSource.system(), System::nanoTime), ResponseBudget.ofHeap(),
-                Optional::empty,
-                stubServices(MURE_SERVICES));
+                access, ResponseBudget.ofHeap(), Optional::empty, stubServices(MURE_SERVICES));
         server.start();
     }
 
@@ -215,7 +218,8 @@ class AccessMatrixTest {
         } catch (StatusRuntimeException e) {
             // Only a call that reached its handler or was rejected is conclusive.
             assertThat(e.getStatus().getCode()).as("%s: %s", method.getFullMethodName(), e)
-                    .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
+                    .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED,
+                            Status.Code.UNKNOWN);
             return e.getStatus().getCode();
         }
     }
@@ -251,6 +255,7 @@ class AccessMatrixTest {
     }
 
     private static MethodDescriptor<byte[], byte[]> asRawMethod(MethodDescriptor<?, ?> method) {
-        return BytesMarshaller.of(method, MethodDescriptor.MethodType.SERVER_STREAMING);
+        return BytesMarshaller.of(method, MethodDescriptor.MethodType.SERVER_STREAMING).toBuilder()
+                .setSchemaDescriptor(method.getSchemaDescriptor()).build();
     }
 }

@@ -2,6 +2,8 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.docker.EngineContainer;
 import dev.mure.it.manual.SentinelRecipe;
 import dev.mure.it.manual.SentinelWriter;
 import dev.mure.it.swarm.RealSwarm;
@@ -47,6 +49,9 @@ final class HandoverBenchmark implements Benchmark {
             mure.accept(deploy);
             double mureSeconds = measure("mure_", rounds, mure);
             mure.accept("stack rm kv");
+            CommandWaits.awaiting("Mure's tasks are gone").until(() -> SentinelRecipe.NODES.stream()
+                    .flatMap(node -> swarm.engine(node).api().containers(EngineContainer.TASK_LABEL).stream())
+                    .noneMatch(EngineContainer::isRunning));
 
             Files.writeString(file, forSwarm(Files.readString(file)));
             swarm.docker(deploy);
@@ -56,10 +61,10 @@ final class HandoverBenchmark implements Benchmark {
         }
     }
 
-    /** Removes the keys that Swarm rejects, and gives it volumes of its own. */
+    /** Removes the keys that Swarm rejects, and gives it volumes and a network of its own. */
     private static String forSwarm(String file) {
         return "version: '3.8'\n" + file.replaceAll("(?m)^ {4}(pre_stop|x-mure):.*\n( {6}.*\n)*", "")
-                .replace("kv_", "swarm_");
+                .replace("kv_", "swarm_") + "networks: {default: {name: swarm_default}}\n";
     }
 
     /** Returns the median of the longest gaps. */

@@ -88,7 +88,7 @@ class PrometheusIT {
     }
 
     private void create(String name, String flag, String script) {
-        mure.run("service", "create", "--detach", "--name", name, flag, "bb:1", "/bin/busybox", "sh", "-c", script)
+        mure.run("service", "create", "--detach", "--name", name, "--env=PASSWORD=hidden", flag, "bb:1", "/bin/busybox", "sh", "-c", script)
                 .succeeded();
     }
 
@@ -101,13 +101,14 @@ class PrometheusIT {
                 scrape_configs:
                   - job_name: mure
                     scheme: https
-                    tls_config:
+                    tls_config: &read-only
                       {server_name: mure-manager, ca_file: client.pem, cert_file: client.pem, key_file: client.pem}
                     static_configs: [{targets: ['%2$s:7372'], labels: {cluster: test}}]
                   - job_name: tasks
                     dockerswarm_sd_configs: [{host: 'unix://%3$s', role: tasks, refresh_interval: 5s}]
                   - job_name: services
-                    dockerswarm_sd_configs: [{host: 'unix://%3$s', role: services, refresh_interval: 5s}]
+                    dockerswarm_sd_configs:
+                      - {host: 'https://%2$s:7372', tls_config: *read-only, role: services, refresh_interval: 5s}
                 """.formatted(Path.of("../docs/prometheus/alerts.yml").toRealPath(), address,
                 cluster.awaitLeader().dataDir().resolve("docker.sock")));
         List<String> command = new ArrayList<>(HOSTS.network().host("m1").launcher());

@@ -179,6 +179,8 @@ class AlertRulesTest {
             case "database" -> cluster.create("v1", 0).update(spec -> {
                 spec.getContainerBuilder()
                         .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"));
+                // Each member has its own copy of the volume.
+                spec.getPlacementBuilder().setMaxReplicas(1);
                 return spec;
             }).scale(replicas);
             default -> cluster.create("v1", replicas);

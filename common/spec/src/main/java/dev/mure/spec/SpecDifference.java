@@ -13,14 +13,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Computes the field-by-field differences between two specs: {@code task.container.image: redis:3.0.6 -> redis:3.0.7}.
+ * Computes the field-by-field differences between two specs: {@code image: redis:3.0.6 -> redis:3.0.7}.
  */
 public final class SpecDifference {
 
@@ -28,7 +27,8 @@ public final class SpecDifference {
     private static final int MAX_LENGTH = 200;
     /** Number of characters shown before the first difference in values that are too long to show in full. */
     private static final int CONTEXT = 40;
-    private static final Set<String> DIGEST_FIELDS = Set.of("task.container.pushed_image", "image_digest");
+    private static final String IMAGE = "task.container.image";
+    private static final String IMAGE_LABEL = "labels.com.docker.stack.image";
 
     private final List<Difference> differences = new ArrayList<>();
 
@@ -40,7 +40,7 @@ public final class SpecDifference {
                 .collect(Collectors.toMap(Difference::getField, difference -> difference, (first, _) -> first));
         // A field that no longer differs has differed only in such a value.
         return withValues(before, after).stream().map(Difference::getField)
-                .map(field -> visible.getOrDefault(field, Difference.newBuilder().setField(field)
+                .map(field -> visible.getOrDefault(field, ofField(field)
                         .setBefore(Variables.PLACEHOLDER).setAfter(Variables.PLACEHOLDER).build()))
                 .toList();
     }
@@ -49,7 +49,16 @@ public final class SpecDifference {
     public static List<Difference> withValues(ServiceSpec before, ServiceSpec after) {
         SpecDifference difference = new SpecDifference();
         difference.compare("", withEndpointMode(before), withEndpointMode(after));
+        if (difference.differences.stream().anyMatch(found -> found.getField().equals(IMAGE))) {
+            // A stack's label only repeats the image.
+            difference.differences.removeIf(found -> found.getField().equals(IMAGE_LABEL));
+        }
         return List.copyOf(difference.differences);
+    }
+
+    /** Starts a difference in the field with this path, which gets its {@linkplain SettingNames name}. */
+    public static Difference.Builder ofField(String path) {
+        return Difference.newBuilder().setField(path).setSetting(SettingNames.of(path));
     }
 
     /** A stored spec omits an endpoint that has only the default mode. */
@@ -62,13 +71,17 @@ public final class SpecDifference {
 
     /** Formats a difference as a human-readable line, with short image digests. */
     public static String format(Difference difference) {
+        String setting = SettingNames.of(difference.getField());
+        if (setting.equals(SettingNames.RESTART)) {
+            return setting; // The counter's values mean nothing to a user.
+        }
         if (List.of(difference.getBefore(), difference.getAfter()).contains(Variables.PLACEHOLDER)) {
-            return difference.getField() + ": "
+            return setting + ": "
                     + (!difference.hasBefore() ? "added" : difference.hasAfter() ? "changed" : "removed");
         }
         UnaryOperator<String> shown =
-                DIGEST_FIELDS.contains(difference.getField()) ? ReleaseText::shortDigest : UnaryOperator.identity();
-        return difference.getField() + ": " + (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)
+                setting.equals(SettingNames.IMAGE_DIGEST) ? ReleaseText::shortDigest : UnaryOperator.identity();
+        return setting + ": " + (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)
                 + " -> " + (difference.hasAfter() ? shown.apply(difference.getAfter()) : NONE);
     }
 
@@ -139,7 +152,7 @@ public final class SpecDifference {
 
     private void add(String path, String before, String after) {
         if (!before.equals(after)) {
-            Difference.Builder difference = Difference.newBuilder().setField(sanitize(path));
+            Difference.Builder difference = ofField(sanitize(path));
             int start = excerptStart(before, after);
             if (!before.equals(NONE)) {
                 difference.setBefore(excerpt(before, start));
@@ -174,7 +187,7 @@ public final class SpecDifference {
             return NONE;
         }
         Object value = holder.getField(field);
-        return value instanceof String string && string.isEmpty() ? NONE : SpecValueText.format(value);
+        return value instanceof String string && string.isEmpty() ? NONE : SpecValueText.format(field, value);
     }
 
     private static String formatList(List<?> values, UnaryOperator<String> quoting) {

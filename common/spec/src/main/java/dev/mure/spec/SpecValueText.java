@@ -1,6 +1,7 @@
 package dev.mure.spec;
 
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.node.template.GoDuration;
@@ -24,6 +25,7 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.Share;
 import dev.mure.v1.Ulimit;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -33,8 +35,27 @@ import java.util.stream.Collectors;
 final class SpecValueText {
 
     private static final int SHORT_ID_LENGTH = 12;
+    private static final List<String> BYTE_UNITS = List.of("", "K", "M", "G");
 
     private SpecValueText() {}
+
+    /** Like {@link #format(Object)}, for a field whose number may have a unit. */
+    static String format(FieldDescriptor field, Object value) {
+        if (value instanceof Long nanoCpus && field.getName().equals("nano_cpus")) {
+            return formatCpus(nanoCpus);
+        }
+        return value instanceof Long bytes && field.getName().endsWith("_bytes") ? formatBytes(bytes) : format(value);
+    }
+
+    static String formatCpus(long nanoCpus) {
+        return BigDecimal.valueOf(nanoCpus, 9).stripTrailingZeros().toPlainString();
+    }
+
+    /** Never rounds, so that two sizes never read the same. */
+    private static String formatBytes(long bytes) {
+        int exponent = bytes <= 0 ? 0 : Math.min(Long.numberOfTrailingZeros(bytes) / 10, BYTE_UNITS.size() - 1);
+        return (bytes >> (10 * exponent)) + BYTE_UNITS.get(exponent);
+    }
 
     static String format(Object value) {
         return switch (value) {
@@ -43,7 +64,7 @@ final class SpecValueText {
                     ? share.getPercent() + "%"
                     : Integer.toUnsignedString(share.getCount());
             case PortConfig port -> port.getPublishedPort() + ":" + port.getTargetPort() + '/'
-                    + port.getProtocol().name().toLowerCase(Locale.ROOT);
+                    + port.getProtocol().name().toLowerCase(Locale.ROOT) + ",mode=host";
             case IngressPort port -> (port.getOnlyAt().isEmpty() ? "" : port.getOnlyAt() + ':')
                     + port.getPublishedPort() + ':' + port.getTargetPort() + '/'
                     + port.getProtocol().name().toLowerCase(Locale.ROOT)

@@ -18,7 +18,6 @@ import dev.mure.v1.ResourceAmounts;
 import dev.mure.v1.Resources;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.TaskSpec;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
@@ -269,17 +268,14 @@ final class TaskSpecValidation {
         long nanoCpus = amounts.getNanoCpus();
         ProblemCollector cpu = problems.field("nano_cpus", flagPrefix + "cpu");
         cpu.require(nanoCpus == 0 || nanoCpus >= MIN_NANO_CPUS,
-                "invalid cpu value " + formatCpus(nanoCpus) + ": Must be at least 0.001");
+                "invalid cpu value " + SpecValueText.formatCpus(nanoCpus) + ": Must be at least 0.001");
         cpu.require(nanoCpus <= MAX_NANO_CPUS,
-                "invalid cpu value " + formatCpus(nanoCpus) + ": Must be at most " + formatCpus(MAX_NANO_CPUS));
+                "invalid cpu value " + SpecValueText.formatCpus(nanoCpus) + ": Must be at most "
+                        + SpecValueText.formatCpus(MAX_NANO_CPUS));
         long bytes = amounts.getMemoryBytes();
         ProblemCollector memory = problems.field("memory_bytes", flagPrefix + "memory");
         memory.require(bytes == 0 || bytes >= MIN_MEMORY_BYTES,
                 "invalid memory value " + bytes + ": Must be at least 4MiB");
         memory.require(bytes <= MAX_MEMORY_BYTES, "invalid memory value " + bytes + ": Must be at most 1PiB");
-    }
-
-    private static String formatCpus(long nanoCpus) {
-        return BigDecimal.valueOf(nanoCpus, 9).stripTrailingZeros().toPlainString();
     }
 }

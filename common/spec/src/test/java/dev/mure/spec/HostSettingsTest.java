@@ -87,8 +87,8 @@ class HostSettingsTest {
                 spec("devices { source: '/dev/sda' permissions: 'r' } device_requests { capabilities: 'gpu' }");
 
         assertThat(SpecDifference.of(SpecDefaults.complete(spec("")), SpecDefaults.complete(changed)))
-                .map(SpecDifference::format).containsExactly("task.container.devices: (none) -> /dev/sda:r",
-                        "task.container.device_requests: (none) -> count=all,capabilities=gpu");
+                .map(SpecDifference::format).containsExactly("device: (none) -> /dev/sda:r",
+                        "gpus: (none) -> count=all,capabilities=gpu");
     }
 
     @ParameterizedTest

@@ -49,6 +49,6 @@ class LifecycleHooksTest {
         ServiceSpec changed = spec("pre_stop { command: ['sh', '-c', 'a b'] } pre_stop { command: 'c' user: 'root' }");
 
         assertThat(SpecDifference.of(spec(""), changed)).map(SpecDifference::format)
-                .containsExactly("task.pre_stop: (none) -> [sh -c 'a b'] [c (user root)]");
+                .containsExactly("pre-stop: (none) -> [sh -c 'a b'] [c (user root)]");
     }
 }

@@ -81,7 +81,7 @@ class MountValidationTest {
                 "image: 'db' mounts { type: VOLUME source: 'db' target: '/a' read_only: true volume_options { no_copy: true"
                         + " driver_config { options { key: 'type' value: 'nfs' } } } }")))
                 .map(SpecDifference::format)
-                .containsExactly("task.container.mounts: (none) -> "
+                .containsExactly("mount: (none) -> "
                         + "type=volume,source=db,target=/a,readonly,volume-nocopy,volume-opt=type=nfs");
     }
 

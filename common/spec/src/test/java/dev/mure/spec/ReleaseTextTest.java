@@ -30,7 +30,7 @@ class ReleaseTextTest {
     void shortensOnlyTheDigestsOfImagesInADifference(String field, String expected) {
         assertThat(SpecDifference
                 .format(Difference.newBuilder().setField(field).setAfter("sha256:0123456789abcdef").build()))
-                .isEqualTo(field + ": (none) -> " + expected);
+                .isEqualTo(SettingNames.of(field) + ": (none) -> " + expected);
     }
 
     @ParameterizedTest

@@ -12,7 +12,7 @@ class SpecDifferenceTruncationTest {
         String common = "x".repeat(300);
 
         assertThat(differenceLine(common + " -Xmx1g", common + " -Xmx2g"))
-                .isEqualTo("task.container.env.A: …" + "x".repeat(35) + " -Xmx1g -> …" + "x".repeat(35) + " -Xmx2g");
+                .isEqualTo("env A: …" + "x".repeat(35) + " -Xmx1g -> …" + "x".repeat(35) + " -Xmx2g");
         assertThat(differenceLine(common + "1" + common, common + "2" + common)).matches(".*: …x+1x+… -> …x+2x+…");
         assertThat(differenceLine(common, common + "y")).matches(".*: …x{40} -> …x{40}y");
     }

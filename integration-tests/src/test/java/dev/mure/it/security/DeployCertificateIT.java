@@ -80,7 +80,7 @@ class DeployCertificateIT {
         Files.delete(project.resolve("password.txt"));
         Files.writeString(project.resolve("release"), "second\n");
 
-        assertThat(deploy(ci, "--plan").succeeded()).contains("shop_web", "pushed_image");
+        assertThat(deploy(ci, "--plan").succeeded()).contains("shop_web", "image digest");
         assertThat(deploy(ci).succeeded()).endsWith("Stack shop is deployed\n");
         assertThat(ci.run("stack", "ps", "shop").succeeded()).contains("shop_web.1", "Running");
         assertThat(ci.run("stack", "logs", "--raw", "shop").succeeded()).contains("second hunter2");

@@ -104,7 +104,7 @@ class StackLifecycleIT {
                 .containsSubsequence(
                         "changed    config   shop_banner", "unchanged  service  shop_db",
                         "changed    service  shop_migrate",
-                        "task.container.env.RELEASE: changed", "changed    service  shop_web",
+                        "env RELEASE: changed", "changed    service  shop_web",
                         "unchanged  service  shop_proxy");
 
         killLeaderDuring(deploy(secondRelease), "shop_migrate: 1/1  done").succeeded();

@@ -162,6 +162,6 @@ class DomainFlagsTest extends TestWithManager {
                 "{\"Name\":\"b.test\",\"Target\":80,\"Tls\":\"off\",\"Protocol\":\"http\"}",
                 "\"Probe\":{\"Port\":80,\"HttpPath\":\"/up\"}");
         assertThat(SpecDifference.of(create("--domain a.test:81"), after)).map(SpecDifference::format).contains(
-                "endpoint.domains: a.test:81 -> a.test:80 b.test:80,tls=off", "update.shares: (none) -> 10%");
+                "domain: a.test:81 -> a.test:80 b.test:80,tls=off", "update-shares: (none) -> 10%");
     }
 }

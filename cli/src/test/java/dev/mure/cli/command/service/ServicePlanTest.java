@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class ServicePlanTest extends TestWithManager {
     private static final PlanUpdateResponse PLAN = PlanUpdateResponse.newBuilder().setEffect(Effect.NEW_REVISION)
-            .addDifferences("task.container.image: redis:3.0.6 -> redis:3.0.7")
-            .addDifferences("update.delay: 2s -> 10s")
+            .addDifferences("image: redis:3.0.6 -> redis:3.0.7")
+            .addDifferences("update-delay: 2s -> 10s")
             .addWaves(PlannedWave.newBuilder().setPause("canary")
                     .addSlots(slot(1, "h1", "h1", UpdateConfig.Order.STOP_FIRST)))
             .addWaves(PlannedWave.newBuilder().addSlots(slot(2, "", "h2", UpdateConfig.Order.START_FIRST))
@@ -46,8 +46,8 @@ class ServicePlanTest extends TestWithManager {
                         A new revision would be rolled out.
 
                         Differences:
-                          task.container.image: redis:3.0.6 -> redis:3.0.7
-                          update.delay: 2s -> 10s
+                          image: redis:3.0.6 -> redis:3.0.7
+                          update-delay: 2s -> 10s
 
                         Waves:
                         WAVE      SLOT      FROM      TO        ORDER

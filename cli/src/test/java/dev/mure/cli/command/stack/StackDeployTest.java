@@ -156,13 +156,13 @@ class StackDeployTest extends TestWithManager {
     void aPlanShowsChangesWithTheirDifferences() {
         manager.respond("PlanStack", PlanStackResponse.newBuilder()
                 .addChanges(service("shop_db", Effect.UNCHANGED))
-                .addChanges(service("shop_web", Effect.CHANGED).addDifferences("task.container.image: web:0 -> web:1"))
+                .addChanges(service("shop_web", Effect.CHANGED).addDifferences("image: web:0 -> web:1"))
                 .addChanges(service("shop_old", Effect.LEFT)).build());
 
         assertThat(mure("stack", "deploy", "--plan", "-c", file).out()).isEqualTo("""
                 unchanged  service  shop_db
                 changed    service  shop_web
-                             task.container.image: web:0 -> web:1
+                             image: web:0 -> web:1
                 gone       service  shop_old (stays without --prune)
                 """);
     }

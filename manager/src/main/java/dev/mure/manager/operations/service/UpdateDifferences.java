@@ -32,7 +32,7 @@ public record UpdateDifferences(boolean showValues) {
             List<Mutation> mutations) {
         String before = currentDigest(state, service);
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
-                withMovedTag(mutations).map(revision -> "task.container.image: "
+                withMovedTag(mutations).map(revision -> "image: "
                         + revision.getTask().getContainer().getImage() + " was pushed again: "
                         + (before.isEmpty() ? "(no digest)" : ReleaseText.shortDigest(before)) + " -> "
                         + ReleaseText.shortDigest(revision.getImageDigest())))
@@ -91,7 +91,7 @@ public record UpdateDifferences(boolean showValues) {
     }
 
     private static Difference digestDifference(String before, String after) {
-        Difference.Builder difference = Difference.newBuilder().setField("image_digest");
+        Difference.Builder difference = SpecDifference.ofField("image_digest");
         if (!before.isEmpty()) {
             difference.setBefore(before);
         }

@@ -12,6 +12,7 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SettingNames;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Service;
@@ -116,7 +117,8 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
         if (ManualChanges.isContent(path)) {
             return "the content of " + path;
         }
-        return differences.stream().filter(line -> line.startsWith(path + ": ") && !path.contains(".env."))
-                .findFirst().orElse(path);
+        String setting = SettingNames.of(path);
+        return differences.stream().filter(line -> line.startsWith(setting + ": ") && !path.contains(".env."))
+                .findFirst().orElse(setting);
     }
 }

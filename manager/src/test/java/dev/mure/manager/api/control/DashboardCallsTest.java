@@ -234,8 +234,10 @@ class DashboardCallsTest extends ControlApiFixture {
                         .getRevisionsList())
                 .extracting(RevisionView::getPrevious, RevisionView::getChangesList)
                 .containsExactly(tuple(1L, List.of(
-                        Difference.newBuilder().setField("task.container.image").setBefore("v1").setAfter("v2").build(),
-                        Difference.newBuilder().setField("task.container.env.MODE").setAfter("fast").build())),
+                        Difference.newBuilder().setField("task.container.image").setSetting("image").setBefore("v1")
+                                .setAfter("v2").build(),
+                        Difference.newBuilder().setField("task.container.env.MODE").setSetting("env MODE")
+                                .setAfter("fast").build())),
                         tuple(0L, List.of()));
     }
 
@@ -268,7 +270,7 @@ class DashboardCallsTest extends ControlApiFixture {
         PlanUpdateResponse abort = plan(ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance()));
         assertThat(waves(abort)).isEqualTo("1");
         assertThat(abort.getRevision()).isEqualTo(1);
-        assertThat(abort.getDifferencesList()).containsExactly("task.container.image: v2 -> v1");
+        assertThat(abort.getDifferencesList()).containsExactly("image: v2 -> v1");
         assertThat(control.planRollout(PlanRolloutRequest.newBuilder()
                 .setRollback(RollbackServiceRequest.newBuilder().setService("web")).build())).isEqualTo(abort);
 
@@ -282,7 +284,7 @@ class DashboardCallsTest extends ControlApiFixture {
         PlanUpdateResponse abort = plan(ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance()));
 
         assertThat(abort.getRevision()).isEqualTo(5);
-        assertThat(abort.getDifferencesList()).containsExactly("task.container.image: hang -> v1");
+        assertThat(abort.getDifferencesList()).containsExactly("image: hang -> v1");
     }
 
     @Test

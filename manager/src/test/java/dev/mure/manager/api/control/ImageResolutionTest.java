@@ -258,7 +258,7 @@ class ImageResolutionTest {
                 .build());
         assertThat(plan.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(plan.getDifferencesList())
-                .containsExactly("task.container.image: " + IMAGE + " was pushed again: a -> b");
+                .containsExactly("image: " + IMAGE + " was pushed again: a -> b");
     }
 
     @Test

@@ -196,7 +196,8 @@ class PushedImageRequestsTest {
         assertThat(control.planUpdate(
                 PlanUpdateRequest.newBuilder().setUpdate(update(APP, IMAGE_CHOICE_LOOK_UP)).build())
                 .getChangesList())
-                .containsExactly(Difference.newBuilder().setField("task.container.pushed_image").setBefore(digest(1))
+                .containsExactly(Difference.newBuilder().setField("task.container.pushed_image")
+                        .setSetting("image digest").setBefore(digest(1))
                         .setAfter(digest(2)).build());
         assertThat(apply(update(APP, IMAGE_CHOICE_LOOK_UP))).isEqualTo(Effect.NEW_REVISION);
         assertRuns(APP, digest(2), "");

@@ -299,7 +299,7 @@ class RolloutWritesTest {
         PlanUpdateResponse plan = plan(SpecSamples.redis("web", "redis:4"));
         assertThat(manager.state.current()).isSameAs(before);
         assertThat(plan.getEffect()).isEqualTo(UpdateServiceResponse.Effect.NEW_REVISION);
-        assertThat(plan.getDifferencesList()).containsExactly("task.container.image: redis:3 -> redis:4");
+        assertThat(plan.getDifferencesList()).containsExactly("image: redis:3 -> redis:4");
         assertThat(plan.getWavesList()).containsExactly(PlannedWave.newBuilder()
                 .addSlots(PlannedSlot.newBuilder()
                         .setSlot(1)

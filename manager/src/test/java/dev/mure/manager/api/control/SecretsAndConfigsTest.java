@@ -417,7 +417,7 @@ class SecretsAndConfigsTest {
         assertThat(control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(UpdateServiceRequest.newBuilder()
                 .setService("web").setSpecVersion(version).setSpec(withSecret("web", "db"))).build())
                 .getDifferencesList()).containsExactly(
-                        "task.container.secrets: (none) -> db@"
+                        "secret: (none) -> db@"
                                 + secretId.substring(0, Math.min(12, secretId.length())));
     }
 }

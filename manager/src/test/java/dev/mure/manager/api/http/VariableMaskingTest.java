@@ -272,7 +272,7 @@ class VariableMaskingTest extends HttpServerFixture {
                 deploymentOf(next).setShowValues(showValues).build())) {
             String response = call(ADMIN, request).text();
             assertThat(response).as("%s", request)
-                    .contains("task.container.env.PASSWORD: " + (showValues ? VALUE + "2 -> " + VALUE : "changed"));
+                    .contains("env PASSWORD: " + (showValues ? VALUE + "2 -> " + VALUE : "changed"));
             assertThat(response.contains(VALUE)).as("%s", request).isEqualTo(showValues);
         }
     }
@@ -282,7 +282,7 @@ class VariableMaskingTest extends HttpServerFixture {
         ByteString history = call(ADMIN, ListRevisionsRequest.newBuilder().setService(WEB).build()).body();
 
         assertThat(ListRevisionsResponse.parseFrom(history).getRevisions(0).getChangesList()).singleElement().asString()
-                .contains("task.container.env.PASSWORD").doesNotContain(VALUE);
+                .contains("env PASSWORD").doesNotContain(VALUE);
     }
 
     private ServiceSpec.Builder specForReader() throws IOException {
@@ -303,7 +303,7 @@ class VariableMaskingTest extends HttpServerFixture {
 
         for (String guess : List.of("wrong", VALUE + 2)) {
             spec.getTaskBuilder().getContainerBuilder().setEnv(0, "PASSWORD=" + guess);
-            assertThat(differencesForReader(spec)).containsExactly("task.container.env.PASSWORD: changed");
+            assertThat(differencesForReader(spec)).containsExactly("env PASSWORD: changed");
         }
     }
 

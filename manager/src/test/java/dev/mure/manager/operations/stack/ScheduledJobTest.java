@@ -441,7 +441,7 @@ class ScheduledJobTest {
         assertThat(Forecast.of(stack.state(), job().getId(), update, cluster.now(), () -> true))
                 .isEqualTo(new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
         assertThat(UpdateDifferences.WITHOUT_VALUES.asLines(stack.state(), job(), spec, update))
-                .contains("schedule.cron: 0 * * * * -> 5 * * * *");
+                .contains("schedule: 0 * * * * -> 5 * * * *");
     }
 
     @Test

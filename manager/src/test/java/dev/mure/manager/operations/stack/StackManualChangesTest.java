@@ -78,7 +78,7 @@ class StackManualChangesTest {
         assertThat(warnings)
                 .isEqualTo(
                         expectWarning
-                                ? List.of(OVERWRITE_WARNING + "replicated.replicas: " + scaled + " -> "
+                                ? List.of(OVERWRITE_WARNING + "replicas: " + scaled + " -> "
                                         + expectedReplicas)
                                 : List.of());
     }
@@ -138,13 +138,13 @@ class StackManualChangesTest {
             return spec;
         };
         return Stream.of(
-                arguments(image, "task.container.image: web:hotfix -> web:2"),
-                arguments(label, "labels.a: b -> (none)"),
-                arguments(delay, "task.restart.delay: 9s -> 5s"),
-                arguments(port(80), "endpoint.ports: 80:80/tcp -> (none)"),
-                arguments(env("A=1", "PASSWORD=word"), "task.container.env.PASSWORD"),
-                arguments(env("A=2"), "task.container.env.A"),
-                arguments(env(), "task.container.env.A"));
+                arguments(image, "image: web:hotfix -> web:2"),
+                arguments(label, "label a: b -> (none)"),
+                arguments(delay, "restart-delay: 9s -> 5s"),
+                arguments(port(80), "publish: 80:80/tcp -> (none)"),
+                arguments(env("A=1", "PASSWORD=word"), "env PASSWORD"),
+                arguments(env("A=2"), "env A"),
+                arguments(env(), "env A"));
     }
 
     @ParameterizedTest
@@ -192,7 +192,7 @@ class StackManualChangesTest {
         assertThat(shop.advance(10).runningImages()).isEqualTo("api=api:2 web=cron:1");
 
         assertThat(shop.completeJob("web").deploy().getWarningsList())
-                .containsExactly(OVERWRITE_WARNING + "replicated.replicas: 1 -> 0");
+                .containsExactly(OVERWRITE_WARNING + "replicas: 1 -> 0");
         assertThat(replicaCount()).isZero();
     }
 }

@@ -116,7 +116,7 @@ class StackRolloutTest {
         shop.service("web", "web:latest").pushImage("web", "sha256:1").deploySuccessfully();
 
         assertThat(shop.pushImage("web", "sha256:2").deploy().getChanges(0).getDifferencesList())
-                .containsExactly("task.container.image: web:latest was pushed again: 1 -> 2");
+                .containsExactly("image: web:latest was pushed again: 1 -> 2");
 
         shop.runToEnd();
         shop.rollBack();

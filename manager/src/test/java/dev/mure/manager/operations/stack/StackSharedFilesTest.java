@@ -69,7 +69,7 @@ class StackSharedFilesTest {
         assertThat(change).returns("shop_user", StackChange::getName)
                 .returns(StackChange.Effect.CHANGED, StackChange::getEffect)
                 .returns("it uses config shop_site", StackChange::getReason);
-        assertThat(change.getDifferencesList()).singleElement().asString().startsWith("task.container.configs: ");
+        assertThat(change.getDifferencesList()).singleElement().asString().startsWith("config: ");
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
         assertThat(configContents("user")).containsExactly("two");
 

@@ -8,10 +8,12 @@ import com.google.protobuf.Duration;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.command.policy.PolicyFlags;
+import dev.mure.spec.SettingNames;
 import dev.mure.v1.HealthProbe;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -58,6 +60,15 @@ class SpecTableTest {
         SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(covered::addAll);
 
         assertThat(covered).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));
+    }
+
+    @Test
+    void plansNameEverySettingLikeItsFlag() {
+        Map<String, String> fields = new HashMap<>(SpecFlags.fields());
+        // Both set a probe, whose parts are named separately.
+        fields.keySet().removeAll(List.of("--health-http", "--health-tcp"));
+
+        assertThat(fields).allSatisfy((flag, path) -> assertThat("--" + SettingNames.of(path)).isEqualTo(flag));
     }
 
     private static List<String> leaves(String path, Descriptor type) {

@@ -77,24 +77,27 @@ export function Masked({ name, value }) {
 }
 
 /** @param {v1.DifferenceJson} change */
-function Change({ field = '', before, after }) {
-  const [, list, key] = /^(.*?(?:env|labels))\.(.*)$/.exec(field) ?? [];
-  const name = (list ?? field).replace(/^task\.(container\.)?/, '');
+function Change({ field = '', setting = field, before, after }) {
+  // The field decides, because an older manager sends no setting.
+  const [, list, key] = /^(labels|task\.container\.(?:env|labels))\.(.*)$/.exec(field) ?? [];
+  const name = key ? setting.slice(0, -key.length - 1) : setting;
+  const isVariable = (list ?? field) === 'task.container.env';
   if (key) {
-    if (name !== 'env' && isStackLabel(key)) return null;
+    if (!isVariable && isStackLabel(key)) return null;
     /** @param {string} age @param {string} value */
-    const shown = (age, value) => (name === 'env' ? html`<${Masked} name="the ${age} ${key}" value=${value} />` : value);
+    const shown = (age, value) => (isVariable ? html`<${Masked} name="the ${age} ${key}" value=${value} />` : value);
     return html`
       ${before !== undefined && html`<li>${name} <del>- ${key}=${shown('old', before)}</del></li>`}
       ${after !== undefined && html`<li>${name} <ins>+ ${key}=${shown('new', after)}</ins></li>`}`;
   }
   // The whole list, with its values, is reported if no variable's value differs.
-  if (name === 'env') return html`<li>env reordered</li>`;
-  if (name === 'pushed_image' || name === 'image_digest') {
+  if (isVariable) return html`<li>env reordered</li>`;
+  if (field === 'task.force_update') return html`<li>restart</li>`;
+  if (field === 'task.container.pushed_image' || field === 'image_digest') {
     return html`<li>${name} <del>${shortDigest(before) || 'none'}</del> → <ins>${shortDigest(after) || 'none'}</ins></li>`;
   }
   // If only the image's tag changed, show just the tags.
-  const commonPrefix = name === 'image' ? (/^[^@]*:/.exec(before ?? '')?.[0] ?? '') : '';
+  const commonPrefix = field === 'task.container.image' ? (/^[^@]*:/.exec(before ?? '')?.[0] ?? '') : '';
   const from = after?.startsWith(commonPrefix) ? commonPrefix.length : 0;
   return html`<li>${name} <del>${before?.slice(from) ?? 'none'}</del> → <ins>${after?.slice(from) ?? 'none'}</ins></li>`;
 }

@@ -1,5 +1,6 @@
 package dev.mure.cli.command;
 
+import dev.mure.cli.process.ExitCode;
 import java.util.List;
 
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,6 +55,12 @@ public final class FlagSpecs {
                 .hideParamSyntax(true).paramLabel("")
                 .description(description).build());
         return this;
+    }
+
+    /** Adds {@code --plan}, and the flag that reports its result to scripts. */
+    public FlagSpecs plan(String description) {
+        return flag("--plan", description).flag("--exit-code",
+                "With --plan, exit with " + ExitCode.WOULD_CHANGE.number() + " if anything would change.");
     }
 
     /** Adds a flag with a value. If it is repeated, the last value wins. */

@@ -16,6 +16,9 @@ public final class ExitCode {
             "The outcome is unknown. Either the response was lost, so the change may or may not have been applied,"
                     + " or the operation continues but could not be followed to its end: the connection was"
                     + " lost or the output pipe was closed.");
+    /** Not 2, with which shells report their own errors, such as a failed redirection. */
+    public static final ExitCode WOULD_CHANGE = new ExitCode(5,
+            "Only with --plan --exit-code: the plan has changes and no blockers. Without changes, the code is 0.");
     public static final ExitCode PAUSED = new ExitCode(10,
             "The rollout is paused: after failures, at a stage, or on request.");
     public static final ExitCode ROLLED_BACK = new ExitCode(11,
@@ -45,7 +48,7 @@ public final class ExitCode {
 
     /** Returns Mure's own exit codes in numeric order. */
     public static List<ExitCode> all() {
-        return List.of(OK, FAILURE, UNREACHABLE, OUTCOME_UNKNOWN, PAUSED, ROLLED_BACK, ROLLBACK_FAILED, TIMED_OUT, BUG,
+        return List.of(OK, FAILURE, UNREACHABLE, OUTCOME_UNKNOWN, WOULD_CHANGE, PAUSED, ROLLED_BACK, ROLLBACK_FAILED, TIMED_OUT, BUG,
                 WRONG_USAGE, INTERRUPTED);
     }
 

@@ -5,6 +5,7 @@ import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -32,7 +33,7 @@ final class ImagePrune implements Command {
                         + " you are asked first. To prune automatically, see 'mure swarm update --prune-images-after'.")
                 .list("--filter", "until=DURATION", "Only images that were first pushed at least this long ago.")
                 .flag("-f", "--force", "Do not ask.")
-                .flag("--plan", "Dry run: show what would be removed.")
+                .plan("Dry run: show what would be removed.")
                 .build();
     }
 
@@ -40,6 +41,7 @@ final class ImagePrune implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
+        boolean plan = PlanFlags.isPlan(flags);
         List<ImageView> images = listImages(invocation);
         List<String> unused = names(images, Usage.USAGE_UNUSED);
         List<String> justPushed = names(images, Usage.USAGE_JUST_PUSHED);
@@ -49,7 +51,7 @@ final class ImagePrune implements Command {
         }
         if (unused.isEmpty()) {
             invocation.out().append("Nothing to prune.\n");
-        } else if (flags.isSet("--plan")) {
+        } else if (plan) {
             unused.forEach(name -> invocation.out().append("Would remove " + name + "\n"));
         } else {
             if (!flags.isSet("--force")) {
@@ -58,7 +60,7 @@ final class ImagePrune implements Command {
             }
             unused.forEach(name -> remove(invocation, name));
         }
-        return ExitCode.OK;
+        return PlanFlags.exitCode(flags, !unused.isEmpty());
     }
 
     /** Returns the newest version of each name that passes the filter. */

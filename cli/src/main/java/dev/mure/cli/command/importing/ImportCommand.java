@@ -5,6 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
@@ -28,7 +29,7 @@ public final class ImportCommand implements Command {
                 .command("--from ADDRESS [OPTIONS] [SERVICE|STACK...]",
                         "Move the services of a running Docker Swarm to Mure, or back.")
                 .value("--from", "ADDRESS", "Engine socket of a swarm manager: unix:///var/run/docker.sock.")
-                .flag("--plan", "Dry run: show what would move and what blocks it.")
+                .plan("Dry run: show what would move and what blocks it.")
                 .flag("--back", "Move services back to the swarm, including data written since the import.")
                 .flag("--force", "Accept the losses and differences that the plan reports.")
                 .flag("--with-registry-auth",
@@ -45,13 +46,14 @@ public final class ImportCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
+        boolean planOnly = PlanFlags.isPlan(flags);
         TimeSource time = invocation.environment().time();
         StepWaiter waiter = new StepWaiter(timeout(flags), time, invocation.out());
         Endpoint.UnixSocket engine = engineSocket(flags);
         SourceSwarm source = new SourceSwarm(engine, time);
         SwarmInventory swarm = source.read();
         TargetCluster target = new TargetCluster(invocation, resumeOptions(flags, engine));
-        ImportRun run = new ImportRun(invocation, new StepExecutor(source, target, swarm, waiter));
+        ImportRun run = new ImportRun(invocation, new StepExecutor(source, target, swarm, waiter), planOnly);
         return flags.isSet("--back") ? run.rollBack(flags.arguments()) : run.importServices(flags.arguments());
     }
 

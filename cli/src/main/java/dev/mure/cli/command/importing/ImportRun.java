@@ -8,6 +8,7 @@ import dev.mure.cli.command.importing.plan.PlanFindings;
 import dev.mure.cli.command.importing.plan.ReverseImportPlan;
 import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -31,12 +32,12 @@ final class ImportRun {
     private final MureInventory mure;
     private final boolean planOnly;
 
-    ImportRun(Invocation invocation, StepExecutor executor) {
+    ImportRun(Invocation invocation, StepExecutor executor, boolean planOnly) {
         this.invocation = invocation;
         this.executor = executor;
         this.swarm = executor.swarm();
         this.mure = executor.target().read(swarm);
-        this.planOnly = invocation.flags().isSet("--plan");
+        this.planOnly = planOnly;
     }
 
     /**
@@ -65,7 +66,7 @@ final class ImportRun {
             plan.labelUpdates().forEach(executor.target()::labelNode);
             executeSteps(moves, stepIndex -> moveToMure(steps.get(stepIndex), logins));
         }
-        return ExitCode.OK;
+        return PlanFlags.exitCode(invocation.flags(), !steps.isEmpty() || !plan.labelUpdates().isEmpty());
     }
 
     /**
@@ -79,7 +80,7 @@ final class ImportRun {
         if (!planOnly) {
             executeSteps(plan.steps(), stepIndex -> moveToSwarm(plan.steps().get(stepIndex)));
         }
-        return ExitCode.OK;
+        return PlanFlags.exitCode(invocation.flags(), !plan.steps().isEmpty());
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.RemovalWarnings;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.volume.NodeVolumes;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.format.HumanDuration;
@@ -43,7 +44,7 @@ final class NodeUpdate implements Command {
                 .value("--agent", "ID",
                         "Give the node to a refused agent on a cloned machine, by the id that 'mure explain'"
                                 + " shows. The current agent is refused instead; its tasks run until its machine is stopped.")
-                .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
+                .plan("Dry run: show where the node's tasks would move and how long it would take. Exits"
                         + " with 1 if a task could not be rescheduled.")
                 .flag("--move-volumes",
                         "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved."
@@ -61,7 +62,8 @@ final class NodeUpdate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
-        if (!flags.hasOtherThan("--wait", "--quiet", "--plan", "--move-volumes")) {
+        boolean isPlan = PlanFlags.isPlan(flags);
+        if (!flags.hasOtherThan("--wait", "--quiet", "--plan", PlanFlags.EXIT_CODE, "--move-volumes")) {
             throw new CliUsageException(
                     "nothing to change: give --availability, --label-add, --label-rm, --role or --agent");
         }
@@ -98,23 +100,26 @@ final class NodeUpdate implements Command {
             if (agent.isEmpty()) {
                 throw Flags.invalid("--agent", agent, "the id that 'mure explain' shows");
             }
-            if (flags.isSet("--plan")) {
+            if (isPlan) {
                 throw new CliUsageException("--plan can't be used with --agent: it is unknown what that agent runs");
             }
             request.setAgentId(agent);
         }
         RemovalWarnings warnings = removalWarnings(invocation, node);
         RemainingData remainingData = new RemainingData(invocation, node);
-        if (flags.isSet("--plan")) {
+        if (isPlan) {
             PlanNodeUpdateResponse plan = plan(invocation, request.build());
+            boolean movesData = false;
             if (flags.isSet("--move-volumes")) {
                 plan = new NodeVolumes(invocation, idOf(invocation, node)).printPlans(plan);
-                remainingData.printPlan();
+                movesData = remainingData.printPlan();
             }
             warnings.print(invocation);
             invocation.warn(plan.getRisksList());
             invocation.out().append(NodePlanText.print(node, plan));
-            return NodePlanText.countBlocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
+            return NodePlanText.countBlocked(plan) == 0
+                    ? PlanFlags.exitCode(flags, movesData || !plan.getUnchanged())
+                    : ExitCode.FAILURE;
         }
         if (flags.isSet("--move-volumes")) {
             new NodeVolumes(invocation, idOf(invocation, node)).moveAll(node);

@@ -34,9 +34,11 @@ final class RemainingData {
         this.node = node;
     }
 
-    void printPlan() {
+    /** Returns true if anything would move. */
+    boolean printPlan() {
+        List<SoleCopy> copies = list();
         List<SoleCopy> staying = new ArrayList<>();
-        for (SoleCopy copy : list()) {
+        for (SoleCopy copy : copies) {
             if (!copy.getMovable()) {
                 staying.add(copy);
             } else if (copy.getKind() != SoleCopy.Kind.VOLUME) {
@@ -44,6 +46,7 @@ final class RemainingData {
             }
         }
         warn("would still be", staying);
+        return staying.size() < copies.size();
     }
 
     /** Starts moving the backups off the drained node. If that is refused, they are among the data that stays. */

@@ -34,6 +34,6 @@ public final class RolloutPlan {
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
                     service + " would continue to revision " + plan.getRevision() + ".\n";
         }).append(UpdatePlanText.details(service, plan));
-        return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+        return PlanFlags.exitCode(invocation.flags(), plan);
     }
 }

@@ -84,7 +84,7 @@ public final class RolloutCommands implements CommandGroup {
         @Override
         public CommandSpec spec() {
             return FlagSpecs.command("[OPTIONS] SERVICE [N]", "Replace N more tasks (1 by default), then pause.")
-                    .flag("--plan", RolloutPlan.HELP).build();
+                    .plan(RolloutPlan.HELP).build();
         }
 
         @Override
@@ -99,7 +99,7 @@ public final class RolloutCommands implements CommandGroup {
             }
             ControlRolloutRequest.Builder step =
                     ControlRolloutRequest.newBuilder().setStep(StepRollout.newBuilder().setSlots(slots));
-            if (invocation.flags().isSet("--plan")) {
+            if (PlanFlags.isPlan(invocation.flags())) {
                 return RolloutControlCommand.plan(invocation, arguments.getFirst(), step);
             }
             return RolloutControlCommand.sendAndConfirm(invocation, arguments.getFirst(), step,
@@ -139,7 +139,7 @@ public final class RolloutCommands implements CommandGroup {
                     .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the last revision that worked.", "",
                             "Uses the service's rollback policy; 'rollout watch' shows the progress. During a"
                                     + " deployment, the whole stack is rolled back.")
-                    .flag("--plan", RolloutPlan.HELP).flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP).build();
+                    .plan(RolloutPlan.HELP).flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP).build();
         }
 
         @Override

@@ -3,6 +3,7 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ControlRolloutRequest;
@@ -48,14 +49,14 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
     public CommandSpec spec() {
         return action.hasPause()
                 ? FlagSpecs.command("SERVICE", description, "", details).build()
-                : FlagSpecs.command("[OPTIONS] SERVICE", description, "", details).flag("--plan", RolloutPlan.HELP)
+                : FlagSpecs.command("[OPTIONS] SERVICE", description, "", details).plan(RolloutPlan.HELP)
                         .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        return !action.hasPause() && invocation.flags().isSet("--plan")
+        return !action.hasPause() && PlanFlags.isPlan(invocation.flags())
                 ? plan(invocation, service, action.toBuilder())
                 : sendAndConfirm(invocation, service, action.toBuilder(), confirmation);
     }

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
@@ -23,7 +24,7 @@ final class ServiceRestart implements Command {
                         + " digest, and has the same exit codes. A job runs again.",
                 "", "A slot such as web.2 restarts in the update order and within the disruption budget, without a new"
                         + " revision.")
-                .flag("--plan", RolloutPlan.HELP)
+                .plan(RolloutPlan.HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -36,7 +37,7 @@ final class ServiceRestart implements Command {
         if (dot < 0) {
             return new ServiceUpdate().run(invocation.withFlag("--force"));
         }
-        if (invocation.flags().isSet("--plan")) {
+        if (PlanFlags.isPlan(invocation.flags())) {
             throw new CliUsageException("--plan is for a whole service: leave it out, or the slot's number");
         }
         RestartSlotResponse restart = invocation.client().call(

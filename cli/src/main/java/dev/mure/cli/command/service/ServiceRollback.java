@@ -30,7 +30,7 @@ final class ServiceRollback implements Command {
                 .flag("--keep-content",
                         "Never undo a 'secret update' or 'config update'. The default target is then the last good"
                                 + " release, even if such an update was the last change.")
-                .flag("--plan", RolloutPlan.HELP)
+                .plan(RolloutPlan.HELP)
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();

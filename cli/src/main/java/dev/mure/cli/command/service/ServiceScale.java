@@ -7,6 +7,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.names.NameHints;
 import dev.mure.cli.command.names.NameKind;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -47,7 +48,7 @@ final class ServiceScale implements Command {
         return FlagSpecs
                 .command("[OPTIONS] SERVICE=REPLICAS [SERVICE=REPLICAS...]",
                         "Change the number of tasks of one or more services.")
-                .flag("--plan", "Dry run: show what would change, which slots would be removed, and what would block"
+                .plan("Dry run: show what would change, which slots would be removed, and what would block"
                         + " the new ones. Exits with 1 if there are blockers.")
                 .flag("-d", "--detach", "Do not wait for the services to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
@@ -63,10 +64,10 @@ final class ServiceScale implements Command {
         List<ScaledService> scaled = new ArrayList<>();
         for (ScaleTarget target : targets) {
             try {
-                if (invocation.flags().isSet("--plan")) {
-                    exitCode = showPlan(invocation, target, targets.size() > 1).getBlockersCount() == 0
-                            ? exitCode
-                            : ExitCode.FAILURE;
+                if (PlanFlags.isPlan(invocation.flags())) {
+                    ExitCode planned =
+                            PlanFlags.exitCode(invocation.flags(), showPlan(invocation, target, targets.size() > 1));
+                    exitCode = exitCode == ExitCode.FAILURE || planned == ExitCode.OK ? exitCode : planned;
                     continue;
                 }
                 UpdateServiceResponse response =

@@ -45,8 +45,7 @@ final class ServiceUpdate implements Command {
                 .value("--args", "ARGS", "New command arguments, as a single string.")
                 .flag("--force", "Replace all tasks even if nothing else changed.")
                 .flag("--rollback", "Roll back the service, as 'service rollback' does.")
-                .flag("--plan",
-                        "Dry run: show what would change, in which waves, how long it would take and what would"
+                .plan("Dry run: show what would change, in which waves, how long it would take and what would"
                                 + " block it. Exits with 1 if there are blockers.")
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
@@ -59,7 +58,7 @@ final class ServiceUpdate implements Command {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
-            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.SHOW_VALUES)) {
+            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE, PlanFlags.SHOW_VALUES)) {
                 throw new CliUsageException("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0, false);
@@ -85,13 +84,13 @@ final class ServiceUpdate implements Command {
                         request.getSpec().getTask().getContainer().getImage()).ifPresent(request::setRegistryLogin);
             }
         };
-        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.SHOW_VALUES, "--if-revision");
+        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE, PlanFlags.SHOW_VALUES, "--if-revision");
         if (PlanFlags.isPlan(flags)) {
             ServiceUpdater.PreparedUpdate planned = ServiceUpdater.prepare(invocation, service, change, ifRevision);
             SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
             PlanUpdateResponse plan = showPlan(invocation, service, planned, resumes);
             MessageFlag.warnIfUnused(invocation, plan.getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
-            return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+            return PlanFlags.exitCode(flags, plan);
         }
         ServiceUpdater.UpdateResult result = resumes
                 ? ServiceUpdater.resume(invocation, service, ifRevision)

@@ -84,7 +84,7 @@ final class StackDeploy implements Command {
                 .aliases("up")
                 .flag(BUILD, "Build the services that have 'build' with your docker, and send their images to the"
                         + " cluster. With --plan, the images are built but not sent.")
-                .flag("--plan", "Dry run: show what is new, changed, unchanged and gone, and why.")
+                .plan("Dry run: show what is new, changed, unchanged and gone, and why.")
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .flag("--prune",
                         "Remove services that are no longer in any file. Services of inactive profiles are kept.")
@@ -196,7 +196,8 @@ final class StackDeploy implements Command {
         MessageFlag.warnIfUnused(invocation, plan.getChangesList().stream().anyMatch(StackChange::hasRelease));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
-        return ExitCode.OK;
+        return PlanFlags.exitCode(invocation.flags(), plan.getChangesList().stream().map(StackChange::getEffect)
+                .anyMatch(effect -> effect != StackChange.Effect.UNCHANGED && effect != StackChange.Effect.LEFT));
     }
 
     private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {

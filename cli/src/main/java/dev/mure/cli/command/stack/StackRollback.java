@@ -4,6 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanStackRollbackRequest;
 import dev.mure.v1.RollBackStackRequest;
@@ -23,7 +24,7 @@ final class StackRollback implements Command {
                         + " running jobs to finish. Within an hour of an automatic rollback, only --to goes further"
                         + " back.")
                 .value("--to", "DEPLOYMENT", "Deployment to return to, as listed by 'stack history'.")
-                .flag("--plan", "Dry run: show each service's target, and the jobs that are not undone."))
+                .plan("Dry run: show each service's target, and the jobs that are not undone."))
                 .build();
     }
 
@@ -33,7 +34,7 @@ final class StackRollback implements Command {
         String stack = flags.onlyArgument("STACK");
         RollBackStackRequest.Builder request = RollBackStackRequest.newBuilder().setStack(stack)
                 .setToDeployment(flags.has("--to") ? flags.positiveNumber("--to") : 0);
-        boolean plan = flags.isSet("--plan");
+        boolean plan = PlanFlags.isPlan(flags);
         RollBackStackResponse response = invocation.client().call(plan
                 ? PlanStackRollbackRequest.newBuilder().setRollback(request).build()
                 : request.setRequest(invocation.newRequestId(0)).build(), RollBackStackResponse.getDefaultInstance());
@@ -47,7 +48,7 @@ final class StackRollback implements Command {
             printTargets(invocation, response);
         }
         return plan
-                ? ExitCode.OK
+                ? PlanFlags.exitCode(flags, true)
                 : new StackFollower(invocation, stack).followRollback(response.getRolloutIndex(),
                         response.getWarningsList());
     }

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.format.Table;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.AcceptLostHistoryRequest;
@@ -29,7 +30,7 @@ final class SwarmAcceptLoss implements Command {
                         "Agents that have such changes follow the cluster again, which stops or replaces their newer"
                                 + " tasks. Managers that have them set their data aside and copy the cluster's state."
                                 + " 'mure explain' shows whether the changes can be recovered instead.")
-                .flag("--plan", "Dry run: list the tasks that would be stopped or replaced.")
+                .plan("Dry run: list the tasks that would be stopped or replaced.")
                 .build();
     }
 
@@ -37,12 +38,12 @@ final class SwarmAcceptLoss implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
-        if (flags.isSet("--plan")) {
+        if (PlanFlags.isPlan(flags)) {
             LostHistoryPlan plan = invocation.client()
                     .call(PlanLostHistoryRequest.getDefaultInstance(), PlanLostHistoryResponse.getDefaultInstance())
                     .getPlan();
             invocation.out().append(describe(plan, "would"));
-            return ExitCode.OK;
+            return PlanFlags.exitCode(flags, true); // Without a loss, the plan is refused.
         }
         LostHistoryPlan plan = invocation.client()
                 .call(AcceptLostHistoryRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),

@@ -42,7 +42,7 @@ public final class NodeVolumes {
         plans.forEach(MovePlans::requireSpace);
         PlanNodeUpdateResponse.Builder adjusted = drain.toBuilder();
         for (PlanVolumeMoveResponse plan : plans) {
-            adjusted.clearEstimate();
+            adjusted.clearEstimate().clearUnchanged();
             for (PlannedDeparture.Builder task : adjusted.getTasksBuilderList()) {
                 if (plan.getUsersList().contains(task.getName())) {
                     task.setFate(PlannedDeparture.Fate.MOVES).setToNodeName(plan.getMove().getTargetName())

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.MoveVolumeRequest;
@@ -25,8 +26,7 @@ final class VolumeMoveCommand implements Command {
                 "", "The tasks stop regardless of --max-unavailable.",
                 "", "Ctrl-C ends only this command; repeat it to follow the move again.")
                 .value("--from", "NODE", "The node whose data moves, if several nodes have the volume.")
-                .flag("--plan",
-                        "Dry run: check the space and estimate the downtime. Exits with 1 if the move is impossible.")
+                .plan("Dry run: check the space and estimate the downtime. Exits with 1 if the move is impossible.")
                 .flag("-d", "--detach", "Exit immediately instead of waiting for the move.")
                 .flag("--use-outdated",
                         "Copy nothing, and return to the outdated copy on NODE, because the current data is"
@@ -46,11 +46,11 @@ final class VolumeMoveCommand implements Command {
                 .setFrom(Objects.requireNonNullElse(flags.value("--from"), ""))
                 .setUseOutdated(flags.isSet("--use-outdated"));
         String unchanged = volume + " is on " + request.getNode() + " already.\n";
-        if (flags.isSet("--plan")) {
+        if (PlanFlags.isPlan(flags)) {
             PlanVolumeMoveResponse plan = MovePlans.request(invocation, request);
             invocation.out().append(plan.hasMove() ? MovePlans.describe(plan) : unchanged);
             MovePlans.requireSpace(plan);
-            return ExitCode.OK;
+            return PlanFlags.exitCode(flags, plan.hasMove());
         }
         String moveId = invocation.client()
                 .call(request.setRequest(invocation.newRequestId(0)).build(), MoveVolumeResponse.getDefaultInstance())

@@ -55,6 +55,9 @@ class ImagePruneTest extends TestWithManager {
                         + " app:4: 'mure image rm' removes one at once\n"));
         assertThat(mure("image", "prune", "--plan", "--filter", "until=24h").out()).isEqualTo("Would remove app:1\n");
         assertThat(mure("image", "prune", "--filter", "until=99h").out()).isEqualTo("Nothing to prune.\n");
+        assertThat(mure("image", "prune", "--plan", "--exit-code").exitCode()).isEqualTo(ExitCode.WOULD_CHANGE);
+        assertThat(mure("image", "prune", "--plan", "--exit-code", "--filter", "until=99h").exitCode())
+                .isEqualTo(ExitCode.OK);
         assertThat(manager.bodies("RemoveImage")).isEmpty();
     }
 

@@ -165,6 +165,14 @@ class ImportCommandTest extends TestWithManager {
     }
 
     @Test
+    void aPlanTellsAScriptThatServicesWouldMove() {
+        stubUntilPrepared();
+
+        assertThat(mure("import", "--from", engine.address(), "--plan", "--exit-code").exitCode())
+                .isEqualTo(ExitCode.WOULD_CHANGE);
+    }
+
+    @Test
     void sendsTheIdOfTheSwarmUnlessItOnlyPlans() {
         stubUntilPrepared();
         stubEngine(UPDATE, "{}");

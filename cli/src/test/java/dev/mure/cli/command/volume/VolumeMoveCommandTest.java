@@ -100,6 +100,8 @@ class VolumeMoveCommandTest {
                   Displaces: dbdata on n3 (1GiB, changed 1970-01-01T00:01:00Z), which is kept under another name
                   With:      the data from n2 (1KiB, changed 1970-01-01T00:01:00Z)
                 """);
+        assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3", "--plan", "--exit-code").exitCode())
+                .isEqualTo(ExitCode.WOULD_CHANGE);
     }
 
     @Test

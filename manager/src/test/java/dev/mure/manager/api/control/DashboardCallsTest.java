@@ -322,4 +322,16 @@ class DashboardCallsTest extends ControlApiFixture {
                 .containsExactly(tuple("web.1", "n2"), tuple("web.3", "n2"));
         assertThat(manager.decisions.transactions()).isEmpty();
     }
+
+    @Test
+    void aPlanTellsWhetherTheNodeWouldChange() {
+        applyScenario(web);
+        UpdateNodeRequest active =
+                UpdateNodeRequest.newBuilder().setNode("n1").setAvailability(Node.Availability.ACTIVE).build();
+
+        assertThat(List.of(active, active.toBuilder().setAvailability(Node.Availability.PAUSE).build()))
+                .map(update -> control.planNodeUpdate(PlanNodeUpdateRequest.newBuilder().setUpdate(update).build())
+                        .getUnchanged())
+                .containsExactly(true, false);
+    }
 }

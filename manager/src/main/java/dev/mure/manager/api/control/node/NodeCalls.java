@@ -108,6 +108,8 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
                             .sorted(Comparator.comparing(PlannedDeparture::getServiceName)
                                     .thenComparingInt(PlannedDeparture::getSlot))
                             .toList())
+                    .setUnchanged(dryRun.result().mutations().stream()
+                            .noneMatch(mutation -> mutation.hasPutNode() || mutation.hasEnrolNode()))
                     .setIndex(state.index());
             forecast.durationMillis().ifPresent(millis -> plan.setEstimate(Durations.fromMillis(millis)));
             if (update.getAvailability() == Node.Availability.DRAIN) {

@@ -3,6 +3,7 @@ package dev.mure.manager.simulator;
 import static dev.mure.manager.simulator.SimulationKind.ARRIVALS;
 import static dev.mure.manager.simulator.SimulationKind.BINDS;
 import static dev.mure.manager.simulator.SimulationKind.HISTORIES;
+import static dev.mure.manager.simulator.SimulationKind.MAINTENANCE;
 import static dev.mure.manager.simulator.SimulationKind.MEMBERS;
 import static dev.mure.manager.simulator.SimulationKind.MOVES;
 import static dev.mure.manager.simulator.SimulationKind.PRIMARIES;
@@ -112,6 +113,8 @@ enum Invariant {
     MEMBERS_LEAVE_FROM_THE_TOP(MEMBERS),
     SLOT_RESTARTS_ONCE(MEMBERS),
     REGISTRY_EMPTIES_NO_SLOT(MEMBERS),
+
+    STOPPED_BEFORE_JOB(MAINTENANCE),
 
     PLANNER_RECOVERS(SKIPPED);
 

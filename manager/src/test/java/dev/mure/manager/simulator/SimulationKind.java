@@ -7,7 +7,7 @@ import java.util.Locale;
 /** The seeded simulations. The property {@code mure.sim.NAME}, in lower case, sets the number of a test's histories. */
 enum SimulationKind {
     HISTORIES(100), TEAMS(30), MOVES(120), BINDS(30), ARRIVALS(40), WORKERS(20), RESUMES(12), PROVISIONAL(20),
-    SKIPPED(36), WRITERS(30), PRIMARIES(30), MEMBERS(30);
+    SKIPPED(36), WRITERS(30), PRIMARIES(30), MEMBERS(30), MAINTENANCE(15);
 
     private final int defaultCount;
 
@@ -33,6 +33,7 @@ enum SimulationKind {
             case WRITERS -> WriterSimulationTest::run;
             case PRIMARIES -> PrimarySimulationTest::run;
             case MEMBERS -> MemberSimulationTest::run;
+            case MAINTENANCE -> MaintenanceSimulationTest::run;
         };
         List<String> goals = new ArrayList<>(switch (this) {
             case MOVES -> MoveSimulationTest.goals();

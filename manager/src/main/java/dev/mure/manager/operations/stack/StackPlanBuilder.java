@@ -22,6 +22,7 @@ import dev.mure.manager.planning.stack.OmittedServices;
 import dev.mure.manager.planning.stack.ResourceHandovers;
 import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.planning.stack.StopsBeforeJobs;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
@@ -151,6 +152,7 @@ final class StackPlanBuilder {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
             }
         }
+        checkStops(planned);
         checkDomains(stack);
         warnings.addAll(ProtectionWarnings.of(transaction.state(), dryRun.mutations()));
         response.addAllWarnings(warnings);
@@ -165,6 +167,16 @@ final class StackPlanBuilder {
         return StackStates.isRollback(unfinished) && started && service.isPresent()
                 && state.revision(service.get().getId(), step.getRevision())
                         .filter(restored -> !new ReleaseHistory(state, service.get()).isCurrent(restored)).isPresent();
+    }
+
+    private void checkStops(List<StackStep> steps) throws RejectedException {
+        StopsBeforeJobs stops = new StopsBeforeJobs(transaction.state(), steps);
+        for (StackStep step : steps) {
+            RequestChecks.require(!stops.goesFirst(step) || step.getTakesOverFromCount() == 0,
+                    "service " + step.getServiceName() + ": must stop before its jobs run, so it cannot wait for a port,"
+                            + " domain or volume of " + String.join(", ", step.getTakesOverFromList())
+                            + ": deploy 'replicas: 0' first, and then the rest");
+        }
     }
 
     /** Checks the result of all steps, because a domain and its secret may change in the same deployment. */

@@ -95,7 +95,7 @@ public final class JobWaits {
     }
 
     private void hold(StackStep job, boolean rollback) {
-        Set<String> blocked = dependencies(job);
+        Set<String> blocked = StackOrder.dependencies(steps, job);
         boolean stopsJob = job.getProgress() == Progress.WAITING && !job.getNext().getKeepsTasks();
         if (stopsJob && rollback) {
             blocked.addAll(dependents(job));
@@ -112,19 +112,6 @@ public final class JobWaits {
                 // A service that does not exist yet can't interrupt anything.
                 .filter(name -> blocked.contains(name) && (rollback || state.serviceByName(name).isPresent()))
                 .forEach(name -> blockingJobs.putIfAbsent(name, job.getServiceName()));
-    }
-
-    /**
-     * Returns the job's transitive dependencies. One pass is enough, because each step comes after its dependencies.
-     */
-    private Set<String> dependencies(StackStep job) {
-        Set<String> names = new TreeSet<>(job.getDependsOnList());
-        for (StackStep step : steps.reversed()) {
-            if (names.contains(step.getServiceName())) {
-                names.addAll(step.getDependsOnList());
-            }
-        }
-        return names;
     }
 
     private Set<String> dependents(StackStep job) {

@@ -23,6 +23,8 @@ public final class ReadySteps {
     private final JobWaits jobWaits;
     private final SortedMap<String, StackStep> byName = new TreeMap<>();
     private final ProvisionalDependencies provisional;
+    private final StopsBeforeJobs stops;
+    private final long nowMillis;
     /** The dependencies of each service, including those reached through finished steps. */
     private final SortedMap<String, List<String>> dependencies = new TreeMap<>();
 
@@ -37,6 +39,8 @@ public final class ReadySteps {
         this.rollback = StackStates.isRollback(rollout);
         this.jobWaits = jobWaits;
         this.provisional = new ProvisionalDependencies(state, rollout, nowMillis);
+        this.stops = new StopsBeforeJobs(state, rollback ? List.of() : steps); // A rollback runs no job.
+        this.nowMillis = nowMillis;
         for (StackStep step : steps) {
             byName.put(step.getServiceName(), step);
             dependencies.put(step.getServiceName(), rollback
@@ -69,7 +73,8 @@ public final class ReadySteps {
             Stream<String> previousOwners = stepsNamed(step.getTakesOverFromList())
                     .filter(owner -> owner.getGoes() ? isUnfinished(owner) : owner.getProgress() == Progress.WAITING)
                     .map(StackStep::getServiceName);
-            return Stream.concat(awaitedDependencies(step), previousOwners).distinct().toList();
+            List<String> awaited = Stream.concat(awaitedDependencies(step), previousOwners).distinct().toList();
+            return awaited.isEmpty() ? stops.awaitedBy(step) : awaited;
         }
         // A service that is being removed serves as long as possible: until all other steps are done, or until the
         // first step that takes over from it is due.
@@ -85,15 +90,19 @@ public final class ReadySteps {
     }
 
     /** Describes the wait for the result of {@link #awaitedServices}. */
-    public String describeWait(List<String> awaited) {
+    public String describeWait(StackStep step, List<String> awaited) {
+        if (awaited.equals(stops.awaitedBy(step))) {
+            return "waits for " + String.join(", ", awaited) + " to stop";
+        }
         return "waits for " + String.join(", ", awaited)
                 + (stepsNamed(awaited).anyMatch(ReadySteps::isUnfinished) ? "" : " to pass a regular health check");
     }
 
-    /** Returns the failure of a finished step, if a dependent has waited for its health in vain. */
+    /** Returns the failure of a step if a job has waited for its stop in vain, or a dependent for its health. */
     public Optional<StepStatus> failureOf(StackStep step) {
-        if (rollback || isUnfinished(step)) {
-            return Optional.empty();
+        Optional<StepStatus> stuck = stops.failure(step, nowMillis);
+        if (stuck.isPresent() || rollback || isUnfinished(step)) {
+            return stuck;
         }
         return provisional.failure(step).filter(_ -> steps.stream()
                 .anyMatch(other -> awaitedDependencies(other).anyMatch(step.getServiceName()::equals)));
@@ -101,6 +110,9 @@ public final class ReadySteps {
 
     /** Returns the unfinished dependencies, or else those whose health is provisional. */
     private Stream<String> awaitedDependencies(StackStep step) {
+        if (stops.goesFirst(step)) {
+            return Stream.empty();
+        }
         List<StackStep> awaited = dependencies(step).filter(ReadySteps::isUnfinished).toList();
         if (awaited.isEmpty() && step.getProgress() == Progress.WAITING && provisional.startsTasks(step)) {
             awaited = dependencies(step).filter(provisional::isAwaited).toList();

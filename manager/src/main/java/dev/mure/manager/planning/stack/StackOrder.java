@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -48,5 +50,16 @@ public record StackOrder(List<StackStep> steps, List<String> cycle) {
             }
         }
         return new StackOrder(ordered, List.of());
+    }
+
+    /** Returns a step's transitive dependencies. One pass is enough, because each step comes after its dependencies. */
+    static Set<String> dependencies(List<StackStep> ordered, StackStep dependent) {
+        Set<String> names = new TreeSet<>(dependent.getDependsOnList());
+        for (StackStep step : ordered.reversed()) {
+            if (names.contains(step.getServiceName())) {
+                names.addAll(step.getDependsOnList());
+            }
+        }
+        return names;
     }
 }

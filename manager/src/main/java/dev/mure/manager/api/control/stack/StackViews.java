@@ -144,7 +144,7 @@ public final class StackViews {
                         .setMessage(job.map(holder -> waitMessage(step, holder)).orElseGet(() -> awaited.isEmpty()
                                 ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::message)
                                         .orElse("")
-                                : readySteps.describeWait(awaited)));
+                                : readySteps.describeWait(step, awaited)));
                 if (!service.getMessage().isEmpty()) {
                     service.getWaitBuilder().setWords(service.getMessage());
                 }

@@ -6,6 +6,7 @@ import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.WarningCollector;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.PortEntry;
+import dev.mure.docker.StackLabel;
 import dev.mure.docker.text.Capabilities;
 import dev.mure.docker.text.HostText;
 import dev.mure.spec.BuiltInNetworks;
@@ -35,7 +36,6 @@ import java.util.stream.Stream;
  * {@code docker stack deploy} sends, including the order of lists.
  */
 final class ServiceReader {
-    static final String IMAGE_LABEL = "com.docker.stack.image";
     /** Key in {@code x-mure} that disables the sorting of environment variables and ports. */
     static final String KEEP_ORDER = "keep_order";
     /** The keys of {@code x-mure} that are not named after flags. */
@@ -71,7 +71,7 @@ final class ServiceReader {
         String image = service.get("image").text();
         YamlValue deploy = namespace.withStackLabel(service.get("deploy"));
         errors.run(() -> ServiceKeys.KEYS.fill(namespace.withStackLabel(service)
-                .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings));
+                .with("deploy", deploy.with("labels", deploy.get("labels").with(StackLabel.IMAGE_KEY, image))), spec, warnings));
         spec.setName(namespace.stack() + '_' + name);
         // Compose's default mode means the same whether or not a file spells it out.
         YamlValue mode = awaited && deploy.get("mode").text().equals("replicated")

@@ -147,7 +147,7 @@ final class ServiceWriter {
     private YamlValue deploy(YamlValue fields) {
         YamlValue deploy = HostKeys.withDeviceRequests(fields, container.getDeviceRequestsList())
                 .withUnlessEmpty("labels",
-                        fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
+                        fields.get("labels").without(StackLabel.KEY).without(StackLabel.IMAGE_KEY))
                 .withUnlessEmpty("placement",
                         fields.get("placement").withUnlessEmpty("preferences", list(
                                 spec.getTask().getPlacement().getPreferencesList(),

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 public final class StackLabel {
 
     public static final String KEY = "com.docker.stack.namespace";
+    /** Compose files repeat the image in this label. */
+    public static final String IMAGE_KEY = "com.docker.stack.image";
 
     private StackLabel() {}
 

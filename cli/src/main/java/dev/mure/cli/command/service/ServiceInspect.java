@@ -14,6 +14,7 @@ import dev.mure.cli.format.ControlCharacters;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.ServiceDocument;
+import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
@@ -84,7 +85,7 @@ final class ServiceInspect implements Command {
         }
         ServiceView.Builder pinned = service.toBuilder();
         pinned.getSpecBuilder().getTaskBuilder().getContainerBuilder()
-                .setImage(container.getImage() + '@' + container.getPushedImage());
+                .setImage(ImageName.parse(container.getImage()).pinnedTo(container.getPushedImage()).reference());
         return pinned.build();
     }
 }

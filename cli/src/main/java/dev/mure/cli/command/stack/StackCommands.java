@@ -143,8 +143,10 @@ public final class StackCommands implements CommandGroup {
         @Override
         public CommandSpec spec() {
             return StaleReads.declare(FlagSpecs.command("[OPTIONS] STACK",
-                    "Print a running stack as a compose file that changes nothing when it is deployed.", "",
-                    "Includes manual changes and the content of configs. Secrets are referenced by name only."
+                    "Print a running stack as a compose file.", "",
+                    "Deploying the file changes nothing, unless a warning says otherwise. Each image has its digest,"
+                            + " if Mure has recorded one, so a moved tag has no effect. Includes the content of configs,"
+                            + " and changes made by hand, which warnings name. Secrets are referenced by name only."
                             + " Read-only operators get placeholders for the values of variables, which cannot be deployed."))
                     .build();
         }

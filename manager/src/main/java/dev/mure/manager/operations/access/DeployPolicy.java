@@ -49,8 +49,6 @@ import java.util.Set;
 public record DeployPolicy(ClusterState state, DeployScope scope) {
 
     private static final String NEEDS_ADMIN = "a deploy certificate cannot change this: an admin must deploy this once";
-    /** Compose files repeat the image in this label. */
-    private static final String IMAGE_LABEL = "com.docker.stack.image";
 
     /**
      * Returns the policy that the certificate's record grants.
@@ -241,12 +239,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     }
 
     private void checkValues(ServiceSpec before, ServiceSpec after) throws RejectedException {
-        if (!images().mayRun(before.getTask(), after.getTask())) {
-            throw denied("", List.of("task.container.image"), "must be built for stack " + scope.getStack()
-                    + " alone, or be another tag of "
-                    + ImageName.parse(before.getTask().getContainer().getImage()).name()
-                    + " that was not pushed for others: an admin must deploy this once");
-        }
+        images().requireRunnable(before.getTask(), after.getTask());
         new TaskCounts(state, scope.getMaxReplicas(), before, after).check();
     }
 
@@ -294,13 +287,13 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     /** True if the image label has no other content than the image: templates of mounts can read labels. */
     private static boolean labelsItsImage(ServiceSpec spec) {
         String image = ImageName.parse(spec.getTask().getContainer().getImage()).withoutDigest().reference();
-        return spec.getLabelsList().stream().anyMatch(label -> label.getKey().equals(IMAGE_LABEL)
+        return spec.getLabelsList().stream().anyMatch(label -> label.getKey().equals(StackLabel.IMAGE_KEY)
                 && ImageName.isSameImage(label.getValue().replaceFirst("@sha256:[0-9a-f]{64}$", ""), image));
     }
 
     private static ServiceSpec withoutImageLabel(ServiceSpec spec) {
         return spec.toBuilder().clearLabels().addAllLabels(
-                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(IMAGE_LABEL)).toList()).build();
+                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(StackLabel.IMAGE_KEY)).toList()).build();
     }
 
     /** The rejections are replaced, because they name the owner of a port, or tell which secrets exist. */

@@ -27,7 +27,7 @@ public record DeployerImages(ClusterState state, String stack) {
     /** The "repositories" under which an engine finds any of its images: by id, and the pushed ones. */
     private static final Set<String> ENGINE_WIDE_NAMES = Set.of("sha256", "mure.invalid/pushed");
 
-    /** Denies a name unless an admin's deployment of the stack built it, and nothing outside the stack uses it. */
+    /** Denies a name unless an admin's deployment of the stack built it, and nothing outside the stack follows it. */
     public void requirePushable(String name) throws RejectedException {
         if (!isBuiltForStack(name)) {
             throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(name) + ": was not built for stack "
@@ -80,22 +80,48 @@ public record DeployerImages(ClusterState state, String stack) {
         }
     }
 
-    /** True if a service may move from its current image to the next one. */
-    boolean mayRun(TaskSpec current, TaskSpec next) {
+    /** Denies a service's move from its current image to the next one, unless the deployer may run that. */
+    void requireRunnable(TaskSpec current, TaskSpec next) throws RejectedException {
+        String currentImage = current.getContainer().getImage();
         String image = next.getContainer().getImage();
-        if (ImageName.isSameImage(current.getContainer().getImage(), image)
+        if (ImageName.isSameImage(currentImage, image)
                 && current.getContainer().getPushedImage().equals(next.getContainer().getPushedImage())) {
-            return true;
+            return;
         }
-        ImageName currentName = ImageName.parse(current.getContainer().getImage());
+        ImageName currentName = ImageName.parse(currentImage);
         boolean sameRepository = currentName.hasSameRepository(ImageName.parse(image))
                 && !ENGINE_WIDE_NAMES.contains(currentName.name());
-        if (!PinnedImage.isPinned(next)) {
-            return sameRepository;
+        String name = PushedImages.storedName(image);
+        if (sameRepository && !PinnedImage.isPinned(next)) {
+            // Even a revision that has failed would keep the other stack from pushing the name.
+            if (isBuiltOnlyForOthers(name)
+                    && (PinnedImage.isPinned(current) || !PushedImages.storedName(currentImage).equals(name))) {
+                throw denied("the pushed image " + name + " has no such version: specify the digest of a build that"
+                        + " a service runs, or can roll back to");
+            }
+        } else if (!(sameRepository && PushedImages.isNamedByDigest(next)) && !isOwn(next, sameRepository)) {
+            throw denied(sameRepository
+                    ? name + " is not for stack " + stack + " alone: specify its digest, as in " + name + "@sha256:…"
+                    : "must be built for stack " + stack + " alone, or be in the repository " + currentName.name()
+                            + ": an admin must deploy this once");
         }
-        List<String> builtFor = PushedImages.pinnedBy(state, next).map(DeployerImages::stacksOf).orElse(List.of());
-        return (sameRepository || isBuiltForStack(image)) && !isUsedElsewhere(image)
+    }
+
+    private static RejectedException denied(String reason) {
+        return DeployPolicy.denied("", List.of("task.container.image"), reason);
+    }
+
+    /** True for a pushed image whose name the stack may follow. */
+    private boolean isOwn(TaskSpec task, boolean sameRepository) {
+        String image = task.getContainer().getImage();
+        List<String> builtFor = PushedImages.pinnedBy(state, task).map(DeployerImages::stacksOf).orElse(List.of());
+        return PinnedImage.isPinned(task) && (sameRepository || isBuiltForStack(image)) && !isUsedElsewhere(image)
                 && (builtFor.isEmpty() || builtFor.contains(stack));
+    }
+
+    private boolean isBuiltOnlyForOthers(String storedName) {
+        return !isBuiltForStack(storedName) && PushedImages.all(state).stream()
+                .anyMatch(version -> version.getName().equals(storedName) && !stacksOf(version).isEmpty());
     }
 
     /** Only an admin can add a stack to the origins of a name, because a deployer pushes only names that have it. */
@@ -109,7 +135,10 @@ public record DeployerImages(ClusterState state, String stack) {
         return version.getImage().getOrigin().getStacksList();
     }
 
-    /** Counts what others would roll back to or are about to deploy, and a registry's image of the same name. */
+    /**
+     * Counts what others would roll back to or are about to deploy, and a registry's image of the same name. A pushed
+     * version that is named by its digest does not count: it exists, and no push replaces it.
+     */
     private boolean isUsedElsewhere(String name) {
         // A one-off job has no labels, and the image of its origin, which is counted instead.
         Stream<TaskSpec> revisions = state.services().stream().filter(service -> !service.hasOneOff())
@@ -120,7 +149,8 @@ public record DeployerImages(ClusterState state, String stack) {
                 .flatMap(other -> other.getStack().getRollout().getStepsList().stream())
                 .filter(StackStep::hasNext).map(step -> step.getNext().getSpec().getTask());
         String stored = PushedImages.storedName(name);
-        return Stream.concat(revisions, steps).map(task -> task.getContainer().getImage()).distinct()
+        return Stream.concat(revisions, steps).filter(task -> !PushedImages.isNamedByDigest(task))
+                .map(task -> task.getContainer().getImage()).distinct()
                 .anyMatch(image -> PushedImages.storedName(image).equals(stored));
     }
 }

@@ -25,9 +25,9 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
         ContainerSpec container = spec.getTask().getContainer();
         ImageName name = ImageName.parse(container.getImage());
         if (name.digest().isPresent()) {
-            return PushedImages.version(state, container.getImage(), name.digest().get()).isPresent()
-                    ? withImage(spec, name.withoutDigest().reference(), name.digest().get())
-                    : withImage(spec, container.getImage(), "");
+            // The digest stays in the name, which tells this service from one that follows the name.
+            return withImage(spec, container.getImage(), PushedImages
+                    .version(state, container.getImage(), name.digest().get()).map(PushedImages::digest).orElse(""));
         }
         return withImage(spec, container.getImage(), container.getPushedImage().isEmpty()
                 ? choose(container.getImage(), choice, clientDigest)
@@ -37,6 +37,10 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
     /** Like {@link #pin}, for a spec that a client read and changed: the pin that it merely sent back is no request. */
     public ServiceSpec pinUpdate(ServiceSpec spec, ImageChoice choice, String clientDigest) {
         ContainerSpec container = spec.getTask().getContainer();
+        if (current.filter(revision -> isPinned(revision.getTask())
+                && PushedImages.isExactReference(container.getImage(), revision)).isPresent()) {
+            return withImage(spec, currentContainer().getImage(), currentContainer().getPushedImage());
+        }
         boolean echoed = container.getPushedImage().equals(currentContainer().getPushedImage());
         return pin(echoed ? withImage(spec, container.getImage(), "") : spec, choice, clientDigest);
     }
@@ -46,7 +50,8 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
      *     knowledge; empty if there is none
      */
     private String choose(String image, ImageChoice choice, String clientDigest) {
-        boolean sameName = current.isPresent() && ImageName.isSameImage(currentContainer().getImage(), image);
+        boolean sameName = hasPushedName(image)
+                || (current.isPresent() && ImageName.isSameImage(currentContainer().getImage(), image));
         if (sameName && (currentContainer().getPushedImage().isEmpty() || choice != ImageChoice.IMAGE_CHOICE_LOOK_UP)) {
             return currentContainer().getPushedImage();
         }
@@ -56,6 +61,25 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
         return sameName || clientDigest.isEmpty()
                 ? PushedImages.newest(state, image).map(PushedImages::digest).orElse("")
                 : "";
+    }
+
+    /** True if the service runs a pushed image of this name, whatever the digests. */
+    private boolean hasPushedName(String image) {
+        return !currentContainer().getPushedImage().isEmpty()
+                && PushedImages.storedName(currentContainer().getImage()).equals(PushedImages.storedName(image));
+    }
+
+    /**
+     * Rejects an unknown digest for a service that takes a pushed image by digest. The version was probably pruned, and
+     * no registry has it.
+     */
+    public void requireKnownDigest(TaskSpec pinned) throws RejectedException {
+        String image = pinned.getContainer().getImage();
+        Optional<String> digest = ImageName.parse(image).digest();
+        if (digest.isPresent() && !isPinned(pinned) && hasPushedName(image)
+                && PushedImages.isNamedByDigest(current.orElseThrow().getTask())) {
+            throw noSuchVersion(image, digest.get());
+        }
     }
 
     private ContainerSpec currentContainer() {
@@ -90,10 +114,13 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
      */
     static void requireExists(ClusterState state, TaskSpec task) throws RejectedException {
         if (isPinned(task) && PushedImages.pinnedBy(state, task).isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "pushed image "
-                    + task.getContainer().getImage() + " has no version "
-                    + SpecValidation.quote(task.getContainer().getPushedImage())
-                    + ": 'mure image ls' lists the existing ones");
+            throw noSuchVersion(task.getContainer().getImage(), task.getContainer().getPushedImage());
         }
+    }
+
+    private static RejectedException noSuchVersion(String image, String digest) {
+        return new RejectedException(RejectedException.Kind.NOT_FOUND,
+                "pushed image " + ImageName.parse(image).withoutDigest().reference() + " has no version "
+                        + SpecValidation.quote(digest) + ": 'mure image ls' lists the existing ones");
     }
 }

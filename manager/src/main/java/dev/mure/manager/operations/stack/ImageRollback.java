@@ -24,6 +24,7 @@ import dev.mure.v1.StackStep;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Restores the images of a stack that the rollbacks of its services leave alone, so that neither a later deployment nor
@@ -48,6 +49,10 @@ record ImageRollback(TransactionBuilder transaction) {
         Optional<TaskSpec> earlierTask = step.getTouched()
                 ? Optional.of(step.getBefore().getSpec().getTask()).filter(TaskSpec::hasContainer)
                 : state.currentRevision(service.get()).map(Revision::getTask);
+        // The name in a reference by digest may be another stack's.
+        if (Stream.concat(deployedTask.stream(), earlierTask.stream()).anyMatch(PushedImages::isNamedByDigest)) {
+            return;
+        }
         Optional<NamedObject> deployed = deployedTask.flatMap(task -> PushedImages.pinnedBy(state, task));
         Optional<NamedObject> earlier = earlierTask.flatMap(task -> PushedImages.pinnedBy(state, task));
         if (deployed.isPresent() && !deployed.get().getSuperseded() && earlier.isPresent()

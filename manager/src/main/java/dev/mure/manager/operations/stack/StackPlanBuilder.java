@@ -13,6 +13,7 @@ import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
+import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.service.StackStates;
@@ -32,9 +33,11 @@ import dev.mure.manager.state.store.IdSource;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.StackValidation;
 import dev.mure.spec.host.HostAccess;
+import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
@@ -59,6 +62,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Plans the step for each service of a stack by applying all of them to a copy of the state. The steps run later, but
@@ -370,7 +374,11 @@ final class StackPlanBuilder {
         }
         ClusterState before = dryRun.state();
         TaskSpec task = step.getNext().getSpec().getTask();
-        if (!applyResolvedImage(step)) {
+        Optional<Revision> running = before.currentRevision(current)
+                .filter(revision -> PushedImages.isExactReference(task.getContainer().getImage(), revision));
+        if (running.isPresent()) {
+            keepReference(current, running.get(), step.getNextBuilder());
+        } else if (!applyResolvedImage(step)) {
             before.currentRevision(current)
                     .filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(),
                             task.getContainer().getImage()))
@@ -385,6 +393,19 @@ final class StackPlanBuilder {
         transaction.add(login.storeMutations(current.getId()));
         step.getNextBuilder().clearRegistryLogin();
         return hasChanges;
+    }
+
+    /** Adding the digest that a service runs already is no change, so that an export replaces no task. */
+    private static void keepReference(Service service, Revision current, ServiceVersion.Builder next) {
+        ContainerSpec container = current.getTask().getContainer();
+        ServiceSpec.Builder spec = next.getSpecBuilder();
+        spec.getTaskBuilder().getContainerBuilder().setImage(container.getImage())
+                .setPushedImage(container.getPushedImage());
+        List<Label> labels = Stream.concat(
+                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(StackLabel.IMAGE_KEY)),
+                service.getLabelsList().stream().filter(label -> label.getKey().equals(StackLabel.IMAGE_KEY))).toList();
+        spec.clearLabels().addAllLabels(labels);
+        keepImage(current, next);
     }
 
     private static void keepImage(Revision current, ServiceVersion.Builder next) {

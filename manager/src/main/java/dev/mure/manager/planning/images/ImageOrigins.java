@@ -50,14 +50,14 @@ public final class ImageOrigins {
     }
 
     /**
-     * Returns a warning if a stack's service moves to an image that was built only for other stacks.
+     * Returns a warning if a stack's service follows a name to an image that was built only for other stacks.
      *
      * @param before the task spec that the service runs; the default instance for a new service
      */
     public static Optional<String> otherStackWarning(ClusterState state, TaskSpec before, ServiceSpec after) {
         Optional<String> stack = StackLabel.stackOf(after.getLabelsList());
         Optional<NamedObject> image = PushedImages.pinnedBy(state, after.getTask());
-        if (stack.isEmpty() || image.isEmpty()
+        if (stack.isEmpty() || image.isEmpty() || PushedImages.isNamedByDigest(after.getTask())
                 || PushedImages.digest(image.get()).equals(before.getContainer().getPushedImage())) {
             return Optional.empty();
         }
@@ -69,6 +69,7 @@ public final class ImageOrigins {
                 Releases.of(state, Revision.newBuilder().setTask(after.getTask()).build()));
         return Optional.of("image " + build + " was built for "
                 + (builtFor.size() == 1 ? "stack " : "stacks ") + String.join(", ", builtFor) + ", not for "
-                + stack.get() + ": if that is unintended, deploy with --build, or give each stack its own image name");
+                + stack.get() + ": if that is unintended, deploy with --build, or give each stack its own image name;"
+                + " otherwise specify it as " + image.get().getId() + ", or no deploy certificate can push that name");
     }
 }

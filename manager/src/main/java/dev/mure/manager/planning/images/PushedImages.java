@@ -63,6 +63,24 @@ public final class PushedImages {
         return version(state, task.getContainer().getImage(), task.getContainer().getPushedImage());
     }
 
+    /** True if a task spec names a pushed version as {@code NAME@DIGEST}, so that no later push of the name affects it. */
+    public static boolean isNamedByDigest(TaskSpec task) {
+        return ImageName.parse(task.getContainer().getImage()).digest()
+                .filter(task.getContainer().getPushedImage()::equals).isPresent();
+    }
+
+    /** Returns a revision's image with its digest, whether it was pushed or pulled; without one if none is recorded. */
+    public static String exactReference(Revision revision) {
+        ImageName name = ImageName.parse(revision.getTask().getContainer().getImage());
+        return (digest(revision).isEmpty() ? name : name.pinnedTo(digest(revision))).reference();
+    }
+
+    /** True if a reference has a digest, and denotes the image that the revision runs. */
+    public static boolean isExactReference(String reference, Revision revision) {
+        return ImageName.parse(reference).digest().isPresent()
+                && ImageName.isSameImage(reference, exactReference(revision));
+    }
+
     public static String digest(NamedObject image) {
         return image.getImage().getContent().getDigest();
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.docker.StackLabel;
 import dev.mure.docker.TaggedImage;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.FakeState;
@@ -26,6 +27,7 @@ import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.Difference;
 import dev.mure.v1.ExportStackRequest;
+import dev.mure.v1.ExportStackResponse;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageFound;
@@ -62,6 +64,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the requests for pushed images, and how services are pinned to them, through a real gRPC server. */
 class PushedImageRequestsTest {
@@ -219,7 +223,52 @@ class PushedImageRequestsTest {
         assertRuns(APP, "", REGISTRY_DIGEST);
 
         apply(update(APP + '@' + digest(1), IMAGE_CHOICE_LOOK_UP));
-        assertRuns(APP, digest(1), "");
+        assertRuns(APP + '@' + digest(1), digest(1), "");
+    }
+
+    @Test
+    void aDigestOutlastsPushesAndTheUpdatesOfAllClients() {
+        String exact = APP + '@' + digest(1);
+        push(APP, 1);
+        create(exact);
+        push(APP, 2);
+
+        assertThat(apply(update(exact, IMAGE_CHOICE_LOOK_UP))).isEqualTo(Effect.UNCHANGED);
+        UpdateServiceRequest.Builder forced = dockerUpdate(exact);
+        forced.getSpecBuilder().getTaskBuilder().setForceUpdate(1);
+        assertThat(apply(forced)).isEqualTo(Effect.NEW_REVISION);
+        assertThatThrownBy(() -> apply(update(APP + '@' + digest(7), IMAGE_CHOICE_LOOK_UP)))
+                .hasMessageStartingWith("NOT_FOUND: pushed image app:1 has no version");
+        assertRuns(exact, digest(1), "");
+
+        apply(update(APP, IMAGE_CHOICE_LOOK_UP));
+        assertRuns(APP, digest(2), "");
+        assertThat(apply(update(APP + '@' + digest(2), IMAGE_CHOICE_LOOK_UP))).isEqualTo(Effect.UNCHANGED);
+        assertThat(registryQueries).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"IMAGE_CHOICE_LOOK_UP", "IMAGE_CHOICE_KEEP", "IMAGE_CHOICE_UNSPECIFIED"})
+    void anExportChangesNothingAfterItsTagsHaveMoved(ImageChoice choice) {
+        push(APP, 1);
+        DeployStackRequest.Builder files = stack("");
+        files.getStackBuilder().getServicesBuilderList().forEach(service -> service.getSpecBuilder().addLabelsBuilder()
+                .setKey(StackLabel.IMAGE_KEY).setValue(service.getSpec().getTask().getContainer().getImage()));
+        deploy(files);
+        ExportStackResponse exported = control.exportStack(ExportStackRequest.newBuilder().setStack("shop").build());
+        push(APP, 2);
+        manager.agents = (_, _, _) -> AgentResponse.newBuilder()
+                .setImageFound(ImageFound.newBuilder().setDigest(digest(998))).build();
+        assertThat(plannedChanges(files)).containsExactly("shop_web", "shop_api");
+
+        DeployStackRequest.Builder again = stack("").setStack(exported.getStack()).setImageChoice(choice);
+        assertThat(plannedChanges(again)).isEmpty();
+
+        again.getStackBuilder().getServicesBuilderList()
+                .forEach(service -> service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addEnv("A=1"));
+        deploy(again);
+        assertThat(List.of(revision("shop_web"), revision("shop_api"))).map(PushedImages::digest)
+                .containsExactly(digest(1), REGISTRY_DIGEST);
     }
 
     @Test
@@ -358,7 +407,7 @@ class PushedImageRequestsTest {
         deploy(stack(digest(1)));
         assertThat(PushedImages.digest(revision("shop_api"))).isEqualTo(digest(5));
         StackSpec exported = control.exportStack(ExportStackRequest.newBuilder().setStack("shop").build()).getStack();
-        assertThat(exported.toString()).doesNotContain("sha256");
+        assertThat(exported.toString()).doesNotContain("pushed_image");
         assertThat(plannedChanges(stack("").setStack(exported))).isEmpty();
 
         assertThat(plannedChanges(stack(digest(2)))).as("before the push").containsExactly("shop_web");

@@ -201,7 +201,8 @@ class ReleaseRequestsTest {
         assertThat(deploy(stack("shop", "")).getWarningsList()).isEmpty();
         push(build("test", 2));
         String warning = "image app:1 000000000000 git:2222222 was built for stack test, not for shop: if that is"
-                + " unintended, deploy with --build, or give each stack its own image name";
+                + " unintended, deploy with --build, or give each stack its own image name; otherwise specify it as"
+                + " app:1@" + digest(2) + ", or no deploy certificate can push that name";
 
         assertThat(plan(stack("shop", "").setImageChoice(IMAGE_CHOICE_KEEP)).getWarningsList()).isEmpty();
         assertThat(planWithBuild("shop", 2).getWarningsList()).as("its own build of that content").isEmpty();

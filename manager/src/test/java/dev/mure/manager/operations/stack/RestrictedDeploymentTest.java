@@ -341,7 +341,8 @@ class RestrictedDeploymentTest extends DeployerFixture {
             assertDenied(() -> images.requirePushable(name), "image " + name, ONCE);
         }
         assertDenied("shared", pushed('b'), "task.container.image");
-        assertDenied("web:theirs", pushed('c'), "task.container.image");
+        shop.service("web", "web:theirs", pushed('c'));
+        assertDenied(this::deployFromCi, "service shop_web: task.container.image", "specify its digest");
         assertDenied("own", spec -> spec, "task.container.image");
         shop.service("web", "web:manual", pushed('d'));
         assertThat(deployFromCi(request()).getRolloutIndex()).isPositive();

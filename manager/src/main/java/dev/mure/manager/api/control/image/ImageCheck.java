@@ -71,19 +71,13 @@ public final class ImageCheck {
         ImageName parsed = ImageName.parse(request.task().getContainer().getImage());
         ImageName image = digest.isEmpty() ? parsed : parsed.pinnedTo(digest);
         Optional<Revision> unchanged = request.current()
-                .filter(current -> image.digest().isPresent()
-                        && ImageName.isSameImage(pinnedReference(current), image.reference()));
+                .filter(current -> PushedImages.isExactReference(image.reference(), current));
         // For an image that has already run, keep the recorded details and skip the registry: its platform label may
         // even be wrong.
         if (unchanged.filter(current -> current.hasImageDetails() || current.hasStableAt()).isPresent()) {
             return unchanged.filter(Revision::hasImageDetails).map(Revision::getImageDetails);
         }
         return query.describe(image, placement, request.login());
-    }
-
-    private static String pinnedReference(Revision revision) {
-        ImageName parsed = ImageName.parse(revision.getTask().getContainer().getImage());
-        return (revision.getImageDigest().isEmpty() ? parsed : parsed.pinnedTo(revision.getImageDigest())).reference();
     }
 
     private void requireRunnable(List<ImagePlatform> imagePlatforms, String hint) throws RejectedException {

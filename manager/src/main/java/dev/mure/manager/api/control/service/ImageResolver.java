@@ -126,6 +126,10 @@ public final class ImageResolver {
         return state.serviceByName(spec.getName()).flatMap(state::currentRevision);
     }
 
+    private static void requireKnownDigest(ClusterState state, ServiceSpec spec) throws RejectedException {
+        new PinnedImage(state, currentRevision(state, spec)).requireKnownDigest(spec.getTask());
+    }
+
     private static boolean replacesAllTasks(ClusterState state, Service service, Optional<Revision> next) {
         return next.isPresent() && state.currentRevision(service)
                 .filter(current -> CurrentSpec.replacesAllTasks(current.getTask(), next.get().getTask()))
@@ -171,6 +175,7 @@ public final class ImageResolver {
         if (PinnedImage.isPinned(request.getSpec().getTask())) {
             return resolvePushed(state, request.getSpec(), currentRevision(state, request.getSpec()));
         }
+        requireKnownDigest(state, request.getSpec());
         if ((choice == ImageChoice.IMAGE_CHOICE_UNSPECIFIED && !request.getRefreshImage())
                 || IdempotentRequest.isApplied(state, ControlGrpc.getUpdateServiceMethod(), request)) {
             return ResolvedImage.NONE;
@@ -244,6 +249,9 @@ public final class ImageResolver {
         ClusterState state = reads.stale();
         if (IdempotentRequest.isApplied(state, ControlGrpc.getDeployStackMethod(), request)) {
             return Map.of();
+        }
+        for (StackService service : request.getStack().getServicesList()) {
+            requireKnownDigest(state, service.getSpec());
         }
         Duration timeLeft = LeaderForwarding.timeLeft();
         ImageDetailsQuery detailsQuery = newDetailsQuery(state);

@@ -1,11 +1,15 @@
 package dev.mure.manager.api.control.stack;
 
+import dev.mure.client.outcome.CurrentRollout;
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.PinnedNetworks;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.operations.stack.StackObjects;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -14,6 +18,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.ExportStackResponse;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Stack;
@@ -50,6 +55,7 @@ public record ExportedStack(ClusterState state, String name) {
         for (Service service : services) {
             ServiceSpec spec = new ServiceViews(state).spec(service);
             ServiceSpec.Builder exported = withoutIds(spec).toBuilder();
+            state.currentRevision(service).ifPresent(revision -> addDigest(exported, revision));
             // Omit the default, because deploying an export that specifies it would reset the replica count.
             if (spec.getReplicated().getReplicas() == 1
                     && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
@@ -62,12 +68,27 @@ public record ExportedStack(ClusterState state, String name) {
                     .forEach(file -> response.addWarnings("service " + service.getName() + " has another version of "
                             + StackObjects.kindName(file.getKindCase()) + " " + file.getName()
                             + " than the current one; deploying this file gives it the current one"));
-            PushedImages.pinnedBy(state, spec.getTask()).filter(NamedObject::getSuperseded)
-                    .ifPresent(image -> response.addWarnings("service " + service.getName()
-                            + " has another version of image " + image.getName()
-                            + " than the one pushed last; deploying this file gives it that one"));
+            if (JobRuns.isAbandoned(state, service,
+                    deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))) {
+                response.addWarnings("job " + service.getName() + " has not completed; deploying this file runs it again");
+            }
+            state.rollout(service.getId())
+                    .filter(rollout -> RolloutStates.isPaused(rollout)
+                            && !CurrentRollout.isIntentional(rollout.getPauseCause()))
+                    .ifPresent(_ -> response.addWarnings("service " + service.getName()
+                            + " has a paused update; deploying this file resumes it"));
         }
         return response.build();
+    }
+
+    /** Always adds the digest, because the tag may move between the export and its deployment. */
+    private static void addDigest(ServiceSpec.Builder spec, Revision revision) {
+        String image = PushedImages.exactReference(revision);
+        if (PushedImages.isExactReference(image, revision)) {
+            spec.getTaskBuilder().getContainerBuilder().setImage(image);
+            spec.getLabelsBuilderList().stream().filter(label -> label.getKey().equals(StackLabel.IMAGE_KEY))
+                    .forEach(label -> label.setValue(image));
+        }
     }
 
     private static void add(StackSpec.Builder stack, NamedObject object) {

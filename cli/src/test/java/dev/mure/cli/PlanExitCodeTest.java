@@ -7,6 +7,7 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetServiceResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.PlanLostHistoryResponse;
 import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.PlanStackResponse;
@@ -40,7 +41,8 @@ class PlanExitCodeTest extends TestWithManager {
 
     @BeforeEach
     void stubService() {
-        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build());
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
     }
 
     private ExitCode plan(String command) {
@@ -83,7 +85,8 @@ class PlanExitCodeTest extends TestWithManager {
             manager.respond("PlanUpdate", plan).respond("PlanRollout", plan);
         }
 
-        assertThat(List.of(plan(command), plan(command), plan(command), mure((command + " --plan").split(" ")).exitCode()))
+        assertThat(
+                List.of(plan(command), plan(command), plan(command), mure((command + " --plan").split(" ")).exitCode()))
                 .containsExactly(ExitCode.OK, ExitCode.WOULD_CHANGE, ExitCode.FAILURE, ExitCode.OK);
     }
 
@@ -100,7 +103,8 @@ class PlanExitCodeTest extends TestWithManager {
     @Test
     void aBlockerOfOneServiceOutweighsTheChangesOfAnother() {
         PlanUpdateResponse changed = PlanUpdateResponse.newBuilder().setEffect(Effect.SPEC_CHANGED).build();
-        manager.respond("PlanUpdate", changed.toBuilder().addBlockers("no node").build()).respond("PlanUpdate", changed);
+        manager.respond("PlanUpdate", changed.toBuilder().addBlockers("no node").build()).respond("PlanUpdate",
+                changed);
 
         assertThat(plan("service scale redis=7 web=7")).isEqualTo(ExitCode.FAILURE);
         assertThat(plan("service scale redis=7 web=" + SampleViews.redisSpec().getReplicated().getReplicas()))

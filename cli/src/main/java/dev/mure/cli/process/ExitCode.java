@@ -48,7 +48,8 @@ public final class ExitCode {
 
     /** Returns Mure's own exit codes in numeric order. */
     public static List<ExitCode> all() {
-        return List.of(OK, FAILURE, UNREACHABLE, OUTCOME_UNKNOWN, WOULD_CHANGE, PAUSED, ROLLED_BACK, ROLLBACK_FAILED, TIMED_OUT, BUG,
+        return List.of(OK, FAILURE, UNREACHABLE, OUTCOME_UNKNOWN, WOULD_CHANGE, PAUSED, ROLLED_BACK, ROLLBACK_FAILED,
+                TIMED_OUT, BUG,
                 WRONG_USAGE, INTERRUPTED);
     }
 

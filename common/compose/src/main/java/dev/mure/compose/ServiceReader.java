@@ -71,7 +71,8 @@ final class ServiceReader {
         String image = service.get("image").text();
         YamlValue deploy = namespace.withStackLabel(service.get("deploy"));
         errors.run(() -> ServiceKeys.KEYS.fill(namespace.withStackLabel(service)
-                .with("deploy", deploy.with("labels", deploy.get("labels").with(StackLabel.IMAGE_KEY, image))), spec, warnings));
+                .with("deploy", deploy.with("labels", deploy.get("labels").with(StackLabel.IMAGE_KEY, image))), spec,
+                warnings));
         spec.setName(namespace.stack() + '_' + name);
         // Compose's default mode means the same whether or not a file spells it out.
         YamlValue mode = awaited && deploy.get("mode").text().equals("replicated")

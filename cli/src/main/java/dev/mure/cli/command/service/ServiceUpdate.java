@@ -46,7 +46,7 @@ final class ServiceUpdate implements Command {
                 .flag("--force", "Replace all tasks even if nothing else changed.")
                 .flag("--rollback", "Roll back the service, as 'service rollback' does.")
                 .plan("Dry run: show what would change, in which waves, how long it would take and what would"
-                                + " block it. Exits with 1 if there are blockers.")
+                        + " block it. Exits with 1 if there are blockers.")
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
         SpecTable.LISTS.forEach(list -> list.declareForUpdate(specs.group(SpecTable.group(list))));
@@ -58,7 +58,8 @@ final class ServiceUpdate implements Command {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
-            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE, PlanFlags.SHOW_VALUES)) {
+            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE,
+                    PlanFlags.SHOW_VALUES)) {
                 throw new CliUsageException("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0, false);
@@ -84,7 +85,8 @@ final class ServiceUpdate implements Command {
                         request.getSpec().getTask().getContainer().getImage()).ifPresent(request::setRegistryLogin);
             }
         };
-        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE, PlanFlags.SHOW_VALUES, "--if-revision");
+        boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE,
+                PlanFlags.SHOW_VALUES, "--if-revision");
         if (PlanFlags.isPlan(flags)) {
             ServiceUpdater.PreparedUpdate planned = ServiceUpdater.prepare(invocation, service, change, ifRevision);
             SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);

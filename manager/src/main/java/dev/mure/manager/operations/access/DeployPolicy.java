@@ -293,7 +293,8 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
 
     private static ServiceSpec withoutImageLabel(ServiceSpec spec) {
         return spec.toBuilder().clearLabels().addAllLabels(
-                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(StackLabel.IMAGE_KEY)).toList()).build();
+                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(StackLabel.IMAGE_KEY)).toList())
+                .build();
     }
 
     /** The rejections are replaced, because they name the owner of a port, or tell which secrets exist. */

@@ -177,7 +177,8 @@ final class StackPlanBuilder {
         StopsBeforeJobs stops = new StopsBeforeJobs(transaction.state(), steps);
         for (StackStep step : steps) {
             RequestChecks.require(!stops.goesFirst(step) || step.getTakesOverFromCount() == 0,
-                    "service " + step.getServiceName() + ": must stop before its jobs run, so it cannot wait for a port,"
+                    "service " + step.getServiceName()
+                            + ": must stop before its jobs run, so it cannot wait for a port,"
                             + " domain or volume of " + String.join(", ", step.getTakesOverFromList())
                             + ": deploy 'replicas: 0' first, and then the rest");
         }

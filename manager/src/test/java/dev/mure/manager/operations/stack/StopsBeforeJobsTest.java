@@ -5,7 +5,6 @@ import static dev.mure.manager.operations.stack.StackScenario.port;
 import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
-import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -92,7 +91,7 @@ class StopsBeforeJobsTest {
         define("job:2", 2, 0).deploy();
         waitWithoutAgents(660);
 
-        assertThat(shop.view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_STARTED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.view().getMessage()).contains("shop_api.", "does not stop");
         assertThat(image("migrate")).isEqualTo("job:1");
     }

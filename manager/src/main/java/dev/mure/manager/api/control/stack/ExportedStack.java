@@ -70,7 +70,8 @@ public record ExportedStack(ClusterState state, String name) {
                             + " than the current one; deploying this file gives it the current one"));
             if (JobRuns.isAbandoned(state, service,
                     deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))) {
-                response.addWarnings("job " + service.getName() + " has not completed; deploying this file runs it again");
+                response.addWarnings(
+                        "job " + service.getName() + " has not completed; deploying this file runs it again");
             }
             state.rollout(service.getId())
                     .filter(rollout -> RolloutStates.isPaused(rollout)

@@ -289,7 +289,7 @@ final class ManagerServer {
                 new SwarmCalls(cluster.reads, cluster.raft, leave, describeSwarm),
                 new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),
                         new ClientCertificates(random, InstantSource.system()), new EncryptionKeys(keys::ring, random)),
-                new StreamCalls(state, agents.streams), cluster.eventWatches, cluster.clusterWatches,
+                new StreamCalls(state, agents.streams, cluster.raft), cluster.eventWatches, cluster.clusterWatches,
                 new LostHistoryCalls(cluster.decisions, state, cluster.leader, cluster.quorum, member.histories(),
                         agents.divergenceReports),
                 new ExplainCalls(cluster.reads, state::nowMillis, cluster.observer, agents.queries));

@@ -183,8 +183,12 @@ public final class SavedLogs implements AutoCloseable {
             return Optional.empty();
         }
         // A task with a name of its own belongs to a global service, whose slots users do not see.
-        return Optional.of(SavedLog.newBuilder().setTaskId(task.getTaskId()).setServiceId(task.getServiceId())
-                .setRevision(task.getRevision()).setSlot(task.getTaskName().isEmpty() ? task.getSlot() : 0).build());
+        SavedLog.Builder header = SavedLog.newBuilder().setTaskId(task.getTaskId()).setServiceId(task.getServiceId())
+                .setRevision(task.getRevision()).setSlot(task.getTaskName().isEmpty() ? task.getSlot() : 0);
+        if (task.hasScheduledRun()) {
+            header.setScheduledRun(task.getScheduledRun());
+        }
+        return Optional.of(header.build());
     }
 
     private boolean save(SavedLog header, ContainerRef container, Attempt attempt) throws InterruptedException {

@@ -1,5 +1,6 @@
 package dev.mure.agent.streams;
 
+import dev.mure.agent.logs.ContextFilter;
 import dev.mure.agent.logs.LogSearch;
 import dev.mure.agent.logs.SavedLogs;
 import dev.mure.agent.logs.TailLimit;
@@ -199,12 +200,13 @@ public final class TaskStreams implements AutoCloseable {
             }
             // A log reports this within its stream, which carries the kind of error.
             return new StreamHandler(() -> {}, call -> savedLogs.filter(logs -> logs.has(taskId))
-                    .orElseThrow(() -> missing).read(taskId, request.getLog(), logSink(call)));
+                    .orElseThrow(() -> missing).read(taskId, request.getLog(), logSink(request.getLog(), call)));
         }
         ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {
             case LOG -> new StreamHandler(() -> {},
-                    call -> readLog(container, request.getLog(), TailLimit.of(request.getLog(), logSink(call))));
+                    call -> readLog(container, request.getLog(),
+                            TailLimit.of(request.getLog(), logSink(request.getLog(), call))));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getStreamId(), request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->
@@ -252,14 +254,14 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static TaskAccess.LogSink logSink(BlockingClientCall<AgentStreamMessage, TaskInput> call) {
-        return lines -> {
+    private static TaskAccess.LogSink logSink(LogPart part, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+        return ContextFilter.of(part, lines -> {
             try {
                 send(call, TaskOutput.newBuilder().setLog(lines).build());
             } catch (StatusException e) {
                 throw new IOException("the manager closed the stream", e);
             }
-        };
+        });
     }
 
     private static void sendError(BlockingClientCall<AgentStreamMessage, TaskInput> call, Exception cause)

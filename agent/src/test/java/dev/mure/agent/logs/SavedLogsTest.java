@@ -12,6 +12,7 @@ import dev.mure.features.ProtoTime;
 import dev.mure.features.SavedLogLimits;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ListSavedLogs;
+import dev.mure.v1.LogContext;
 import dev.mure.v1.LogGap;
 import dev.mure.v1.LogLimits;
 import dev.mure.v1.LogLine;
@@ -114,6 +115,32 @@ class SavedLogsTest implements TaskAccess {
 
     private static LogPart.Builder range(LogRange.Builder range) {
         return LogPart.newBuilder().setRange(range);
+    }
+
+    @Test
+    void remembersTheRunOfAJob() throws Exception {
+        save("web", "t");
+        logs.save(Assignment.newBuilder().setServiceId("job").setTaskId("j").setScheduledRun(0).build(),
+                new ContainerRef("j", "container"), false, SavedLogs.Attempt.EARLY);
+        close();
+        open();
+
+        assertThat(logs.list(ListSavedLogs.newBuilder().addServiceIds("web").addServiceIds("job").build())
+                .getLogsList()).hasSize(2).filteredOn(SavedLog::hasScheduledRun).map(SavedLog::getTaskId)
+                .containsExactly("j");
+    }
+
+    @Test
+    void onlyTheContextOfALineLeavesTheNode() throws Exception {
+        output = List.of("a", "b", "c", "d", "e", "f");
+        save("web", "t");
+        LogPart part = LogPart.newBuilder().setSearch(true).setContext(LogContext.newBuilder().setBefore(2).setAfter(1)
+                .setPosition(LogPosition.newBuilder().setAt(second(4)).setNumber(1))).build();
+        List<LogLine> sent = new ArrayList<>();
+
+        logs.read("t", part, ContextFilter.of(part, batch -> sent.addAll(batch.getLinesList())));
+
+        assertThat(sent).map(line -> line.getText().toStringUtf8()).containsExactly("b", "c", "d", "e");
     }
 
     @Test

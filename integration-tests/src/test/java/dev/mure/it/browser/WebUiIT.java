@@ -502,7 +502,7 @@ class WebUiIT {
         driver.assertShows(driver.panel("Logs"), "of run 1, saved", "IndexError");
         Download download = browser.page().waitForDownload(() -> driver.click(driver.panel("Logs"), "Download"));
         assertThat(download.suggestedFilename()).isEqualTo("report-run-1.log");
-        assertThat(download.path()).content().contains("report.1@", "| IndexError").doesNotContain("GET /items");
+        assertThat(download.path()).content().contains("report.1.", "| IndexError").doesNotContain("GET /items");
     }
 
     @Test
@@ -514,13 +514,13 @@ class WebUiIT {
 
         driver.click(driver.panel("Revisions"), "Logs of revision 1");
         driver.assertShows(driver.panel("Logs"), "of revision 1, saved", "reading /etc/search");
-        driver.panel("Logs").getByLabel("Filter the logs").fill("indexerror");
+        driver.panel("Logs").getByLabel("Search the logs").fill("indexerror");
 
         assertThat(driver.panel("Logs")).not().containsText("reading /etc/search");
         driver.assertShows(driver.panel("Logs"), "index format 7");
         driver.assertAccessible("saved logs");
 
-        driver.click(driver.locator(".log > div").first(), "Context");
+        driver.click(driver.locator(".log > div:has(.source)").first(), "Context");
         driver.assertShows(driver.panel("Logs"), "of search.1@", "reading /etc/search", "index format 7");
     }
 

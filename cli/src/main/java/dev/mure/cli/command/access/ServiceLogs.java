@@ -26,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class ServiceLogs implements Command {
     private static final String HELP_DETAILS =
             "Lines from all nodes are merged in time order. Unreachable nodes are reported and skipped. The tasks'"
-                    + " standard error goes to this command's standard error. A period, a text or a revision also reaches"
+                    + " standard error goes to this command's standard error. A period, a text, a revision or a run also reaches"
                     + " the saved logs of earlier tasks, by default for a week. Removing a service or its stack"
                     + " deletes them.";
 
@@ -52,7 +52,8 @@ public final class ServiceLogs implements Command {
                 : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Fetch the logs of a service or task.",
                         "",
                         HELP_DETAILS)
-                        .value("--revision", "NUMBER", "Show only the tasks of this revision.");
+                        .value("--revision", "NUMBER", "Show only the tasks of this revision.")
+                        .value("--run", "NUMBER", "Show only the tasks of this run of a scheduled job.");
     }
 
     @Override
@@ -87,6 +88,9 @@ public final class ServiceLogs implements Command {
             request.setTarget(flags.onlyArgument("SERVICE|TASK"));
             if (flags.has("--revision")) {
                 request.setRevision(flags.positiveNumber("--revision"));
+            }
+            if (flags.has("--run")) {
+                request.setRun(flags.count("--run", Integer.MAX_VALUE));
             }
         }
         LogPrinter printer = new LogPrinter(invocation.environment(),

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
 import dev.mure.features.LogMatcher;
+import dev.mure.features.LogWindow;
 import dev.mure.manager.api.streams.LogSelection;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
@@ -11,6 +12,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailedTask;
+import dev.mure.v1.LogContext;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.RolledBackService;
@@ -44,6 +46,11 @@ final class LogRequests {
         if (task.isEmpty() && request.getWithRetainedFailures()) {
             task = findRetainedFailure(state, request.getTarget());
         }
+        if (request.hasRun()) {
+            RequestChecks.require(task.isEmpty(), "run: conflicts with a task: specify its job");
+            List<String> job = List.of(findJobWithRun(state, request).getId());
+            return new LogSelection(request, _ -> job, Optional.empty());
+        }
         List<String> serviceIds = task.isPresent() ? List.of(task.get().getServiceId()) : servicesNamed(state, request);
         return new LogSelection(request, _ -> serviceIds, task.map(Task::getId));
     }
@@ -53,6 +60,19 @@ final class LogRequests {
         if (!request.getStack().isEmpty()) {
             RequestChecks.require(request.getTarget().isEmpty(), "target: conflicts with stack: specify only one");
             RequestChecks.require(request.getRevision() == 0, "revision: conflicts with stack: specify a service");
+            RequestChecks.require(!request.hasRun(), "run: conflicts with stack: specify a job");
+        }
+        RequestChecks.require(!request.hasRun() || request.getRevision() == 0,
+                "run: conflicts with revision: specify only one");
+        if (request.hasContext()) {
+            LogContext context = request.getContext();
+            RequestChecks.require(range.equals(LogRange.getDefaultInstance()),
+                    "context: conflicts with range: specify only one");
+            RequestChecks.require(!context.getTaskId().isEmpty() && context.getPosition().getNumber() != 0,
+                    "context: specify the task_id, and the position of one of its lines");
+            RequestChecks.require(Math.max(Integer.toUnsignedLong(context.getBefore()),
+                    Integer.toUnsignedLong(context.getAfter())) <= LogWindow.MAX_LINES,
+                    "context: more than " + LogWindow.MAX_LINES + " lines on one side: read them in parts");
         }
         RequestChecks.require(Timestamps.isValid(range.getSince()) && Timestamps.isValid(range.getUntil()),
                 "range: a time is not within the years 1 to 9999");
@@ -63,6 +83,19 @@ final class LogRequests {
         }
         RequestChecks.require(range.getGrepBytes().size() <= LogMatcher.MAX_TEXT_BYTES,
                 "grep: longer than " + LogMatcher.MAX_TEXT_BYTES + " bytes: search for a part of it");
+    }
+
+    private static Service findJobWithRun(ClusterState state, ReadLogsRequest request) throws RejectedException {
+        Service job = StreamCalls.findService(state, request.getTarget());
+        RequestChecks.require(job.hasScheduleStatus(),
+                "run: service " + job.getName() + " has no schedule: select its logs by revision");
+        if (job.getScheduleStatus().getRunsList().stream()
+                .allMatch(run -> Long.compareUnsigned(run.getNumber(), request.getRun()) < 0)) {
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "job " + job.getName() + " has no run " + Long.toUnsignedString(request.getRun())
+                            + ": 'mure service ps " + job.getName() + "' lists the last ones");
+        }
+        return job;
     }
 
     /** A search includes the services of that name that rollbacks have removed, unless it names a later one's revision. */

@@ -2,6 +2,7 @@ package dev.mure.manager.api.control;
 
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.api.streams.RunAttachments;
@@ -31,10 +32,10 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
     private final TaskCommands commands;
     private final RunAttachments runs;
 
-    public StreamCalls(AppliedState state, AgentStreams agents) {
+    public StreamCalls(AppliedState state, AgentStreams agents, KnownLeader leader) {
         this.state = state;
         this.runs = new RunAttachments(state, agents);
-        this.logs = new TaskLogs(state, agents);
+        this.logs = new TaskLogs(state, agents, leader);
         this.commands = new TaskCommands(agents, target -> runningTask(state.current(), target));
     }
 

@@ -209,6 +209,9 @@ final class NodeAssignments {
                 .addAllVolumeGenerations(VolumeRecords.expectedGenerations(state, task))
                 .setObserved(task.getStatus().getState())
                 .setContainer(task.getStatus().getContainer());
+        if (state.service(task.getServiceId()).filter(Service::hasJob).isPresent()) {
+            assignment.setScheduledRun(task.getScheduledRun());
+        }
         if (!task.getOnlyNodeId().isEmpty()) {
             assignment.setTaskName(TaskName.of(state, task));
         }

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.streams;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.state.events.TaskFailures;
@@ -9,10 +10,13 @@ import dev.mure.v1.FailedTask;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.RolledBackService;
+import dev.mure.v1.SavedLog;
+import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +36,7 @@ public record LogSelection(ReadLogsRequest request, Function<ClusterState, List<
     public static boolean isSearch(ReadLogsRequest request) {
         LogRange range = request.getRange();
         return (range.hasSince() && request.getWithRetainedFailures()) || range.hasUntil()
-                || !range.getGrep().isEmpty() || request.getRevision() != 0;
+                || !range.getGrep().isEmpty() || request.getRevision() != 0 || request.hasRun() || request.hasContext();
     }
 
     boolean isSearch() {
@@ -56,7 +60,35 @@ public record LogSelection(ReadLogsRequest request, Function<ClusterState, List<
             }
         }
         tasks.values().removeIf(task -> request.getRevision() != 0 && task.getRevision() != request.getRevision());
+        run(state, List.of()).ifPresent(run -> tasks.values().removeIf(task -> !run.includes(task)));
+        tasks.keySet().removeIf(id -> !mayInclude(id));
         return tasks;
+    }
+
+    /** False for all tasks but that of a context. */
+    boolean mayInclude(String id) {
+        return !request.hasContext() || request.getContext().getTaskId().equals(id);
+    }
+
+    /** True if the nodes must be asked which logs they have saved, in addition to these {@link #tasks}. */
+    boolean needsSavedLogs(Map<String, Task> tasks) {
+        return isSearch() && taskId.isEmpty() && (!request.hasContext() || tasks.isEmpty());
+    }
+
+    /** Returns the filter for the requested run of a job, if there is one. */
+    Optional<RunLogs> run(ClusterState state, Collection<SavedLog> saved) {
+        return request.hasRun()
+                ? serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream()).findFirst()
+                        .map(job -> new RunLogs(state, job, request.getRun(), saved))
+                : Optional.empty();
+    }
+
+    /** Returns the time, by a manager's clock, before which no selected task of a service existed. */
+    Optional<Timestamp> start(ClusterState state, String serviceId) {
+        return request.hasRun()
+                ? state.service(serviceId).flatMap(job -> RunLogs.find(job, request.getRun()))
+                        .map(ScheduledRun::getStartedAt)
+                : state.revision(serviceId, request.getRevision()).map(revision -> revision.getMeta().getCreatedAt());
     }
 
     /** Returns a notice for each revision whose tasks the requested one has kept, because they are not selected. */
@@ -85,7 +117,12 @@ public record LogSelection(ReadLogsRequest request, Function<ClusterState, List<
                         .filter(task -> !hasLog(task) && !TaskStates.isTerminal(task.getStatus().getState()))
                         .isPresent()
                 : serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream())
-                        .anyMatch(service -> !service.getRemoved());
+                        .anyMatch(service -> !service.getRemoved() && (!request.hasRun() || isRunInProgress(service)));
+    }
+
+    private boolean isRunInProgress(Service job) {
+        return RunLogs.find(job, request.getRun()).filter(run -> run.getState() == ScheduledRun.State.RUNNING)
+                .isPresent();
     }
 
     /** True if the task's process was started. */

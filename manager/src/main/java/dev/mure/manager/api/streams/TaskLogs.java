@@ -2,7 +2,9 @@ package dev.mure.manager.api.streams;
 
 import dev.mure.features.Feature;
 import dev.mure.features.LogMatcher;
+import dev.mure.features.LogWindow;
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.state.limits.Limits;
@@ -28,6 +30,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -47,11 +50,13 @@ public final class TaskLogs {
 
     private final AppliedState state;
     private final AgentStreams agents;
+    private final KnownLeader leader;
     private final Semaphore readerPermits = new Semaphore(Limits.LOG_READERS);
 
-    public TaskLogs(AppliedState state, AgentStreams agents) {
+    public TaskLogs(AppliedState state, AgentStreams agents, KnownLeader leader) {
         this.state = state;
         this.agents = agents;
+        this.leader = leader;
     }
 
     /** Starts streaming and returns immediately. */
@@ -134,8 +139,8 @@ public final class TaskLogs {
                 for (boolean first = true;; first = false) {
                     ClusterState snapshot = state.current();
                     Map<String, Task> tasks = selection.tasks(snapshot);
-                    SavedLogListing saved = first && selection.isSearch() && selection.taskId().isEmpty()
-                            ? SavedLogListing.query(agents, grace, snapshot, selection)
+                    SavedLogListing saved = first && selection.needsSavedLogs(tasks)
+                            ? SavedLogListing.query(agents, grace, leader, snapshot, selection)
                             : SavedLogListing.NONE;
                     saved.problems().forEach(this::reportProblem);
                     selection.keptTasks(snapshot).forEach(this::reportProblem);
@@ -214,7 +219,14 @@ public final class TaskLogs {
                 throws StreamBrokenException, InterruptedException {
             Optional<LogPosition> position = from;
             LogPart.Builder part = LogPart.newBuilder().setRange(range).setSearch(selection.isSearch());
-            from.ifPresent(part::setAfter);
+            // Older agents send the whole log, so the context is cut out here too.
+            Optional<LogWindow> window = Optional.empty();
+            if (selection.request().hasContext()) {
+                part.setContext(selection.request().getContext());
+                window = Optional.of(new LogWindow(part.getContext(), from));
+            } else {
+                from.ifPresent(part::setAfter);
+            }
             try {
                 BlockingCall<AgentStreamMessage, TaskInput> stream = open(task, part.build());
                 try {
@@ -228,9 +240,19 @@ public final class TaskLogs {
                             reportProblem(SavedLogListing.incomplete(taskName(state.current(), task),
                                     output.getLog().getRotatedAt()));
                         }
-                        merger.put(task.getId(), matching(output.getLog()));
-                        Optional<LogPosition> last = lastPosition(output.getLog());
-                        position = last.isPresent() ? last : position;
+                        for (LogLines lines : window.isPresent()
+                                ? window.get().next(output.getLog())
+                                : List.of(output.getLog())) {
+                            merger.put(task.getId(), matching(lines));
+                            Optional<LogPosition> last = lastPosition(lines);
+                            position = last.isPresent() ? last : position;
+                        }
+                        if (window.isPresent() && window.get().isComplete()) {
+                            return;
+                        }
+                    }
+                    if (window.isPresent() && !window.get().isFound()) {
+                        reportProblem(SavedLogListing.LINE_IS_GONE);
                     }
                 } finally {
                     stream.complete();
@@ -271,7 +293,7 @@ public final class TaskLogs {
             String node = snapshot.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
-                    : SavedLogListing.unreachable(node);
+                    : SavedLogListing.unreachable(node, leader);
             reportProblem(message, noContainer);
         }
 

@@ -367,7 +367,7 @@ public final class InMemoryManager implements AutoCloseable {
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(id, new Random(1)),
                         new ClientCertificates(TRUST.random, InstantSource.system()),
                         new EncryptionKeys(() -> KEYS, new Random(2))),
-                new StreamCalls(state, streams), events, overview,
+                new StreamCalls(state, streams, leadership), events, overview,
                 new LostHistoryCalls(decisions, state, leaderClient, quorum, histories, divergenceReports),
                 new ExplainCalls(reads, state::nowMillis, observer, this::queryAgent));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,

@@ -22,6 +22,9 @@ export const toCallError = (cause) =>
     ? cause
     : new CallError('unavailable', "'mure ui' is not responding: restart it and open the address that it prints");
 
+/** True if the manager is older than a field of the request. The words are those of protobuf's parser. @param {unknown} cause @param {string} field */
+export const isUnknownField = (cause, field) => toCallError(cause).message.includes(`Cannot find field: ${field} `);
+
 /** Opens a session, with the key from the URL if there is one. The key goes to localStorage, so that new tabs can use it too. */
 export async function openSession() {
   const urlKey = /^#key=(\w+)$/.exec(location.hash)?.[1];

@@ -1,24 +1,23 @@
 // Buffers the latest log lines of many tasks in time order, with each task's position for resuming on another manager.
 /** @import * as v1 from 'mure/v1' */
-import { formatNumber } from '../format.js';
 import { decodeBase64 } from './api.js';
 
 const MAX_LINES = 2000;
 const MAX_NOTES = 20;
-/** The browser holds a download in memory. */
-export const MAX_FILE_LINES = 100_000;
+const LABEL_ID_LENGTH = 4;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to strip terminal control sequences
 const CONTROL_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|[\x00-\x08\x0a-\x1f\x7f]/g;
 
-/** @typedef {{key: number, order: string, source: string, text: string, taskId?: string, at?: string, isError?: boolean}} Line */
+/** @typedef {{key: number, order: string, source: string, text: string, taskId?: string, at?: string, number?: number, isError?: boolean}} Line */
+/** @typedef {{number: string, isRunning: boolean, since?: string, until?: string}} Run */
 
-/** Pads the fraction, which has 0 to 9 digits, so that timestamps compare as text. @param {string} timestamp */
-const sortable = (timestamp) => timestamp.slice(0, 19) + timestamp.slice(20, -1).padEnd(9, '0');
+/** Pads the fraction, which has 0 to 9 digits. Timestamps then compare as text. */
+export const fullTimestamp = (timestamp = '') => `${timestamp.slice(0, 19)}.${timestamp.slice(20, -1).padEnd(9, '0')}Z`;
 
 export class LogBuffer {
   /** @type {Line[]} */
   lines = [];
-  /** @type {Map<string, {name: string, decoder: TextDecoder, order: string, position?: v1.LogPositionJson}>} */
+  /** @type {Map<string, {name: string, decoder: TextDecoder, order: string, count: number, backlog?: number, position?: v1.LogPositionJson}>} */
   #tasks = new Map();
   /** @type {Map<string, Line>} */
   #notes = new Map();
@@ -27,6 +26,11 @@ export class LogBuffer {
   /** Returns the lines of a search, and last the notes on what is missing, so that no number of lines hides them. */
   results() {
     return [...this.lines.filter((line) => !line.isError), ...this.#notes.values()];
+  }
+
+  /** True if a task may have lines before the last ones that were requested. @param {number} tail */
+  isCut(tail) {
+    return [...this.#tasks.values()].some(({ backlog, count }) => (backlog ?? count) >= tail);
   }
 
   /** @returns {v1.ReadLogJson[]} */
@@ -46,7 +50,7 @@ export class LogBuffer {
   decode({ source, log, trouble }) {
     if (source?.taskId && !this.#tasks.has(source.taskId)) {
       const name = `${source.serviceName}${source.slot ? `.${source.slot}` : ''}@${source.nodeName}`;
-      this.#tasks.set(source.taskId, { name, decoder: new TextDecoder(), order: '' });
+      this.#tasks.set(source.taskId, { name, decoder: new TextDecoder(), order: '', count: 0 });
     }
     if (trouble) {
       const note = { key: this.#nextKey++, order: this.lines.at(-1)?.order ?? '', source: 'mure', text: trouble, isError: true };
@@ -60,39 +64,37 @@ export class LogBuffer {
     for (const { at, number, text: encoded } of log?.log?.lines ?? []) {
       const text = task.decoder.decode(decodeBase64(encoded), { stream: true }).replace(CONTROL_SEQUENCES, '');
       // A task's own lines keep their order, even if its node's clock was set back.
-      const order = sortable(at ?? '');
+      const order = fullTimestamp(at);
       if (order > task.order) task.order = order;
-      lines.push({ key: this.#nextKey++, order: task.order, source: task.name, text, taskId: log?.taskId, at });
+      lines.push({ key: this.#nextKey++, order: task.order, source: task.name, text, taskId: log?.taskId, at, number });
+      task.count++;
       task.position = { at, number };
     }
     task.position = log?.log?.caughtUp ?? task.position;
+    if (log?.log?.caughtUp) task.backlog ??= task.count;
     return lines;
   }
 }
 
 /**
- * Reads a log to its end, and returns the lines of a text file: the output in time order, then the notes on what is missing.
- * @param {AsyncIterable<v1.ReadLogsResponseJson> | v1.ReadLogsResponseJson[]} messages @param {(line: Line) => boolean} isWanted
+ * Returns the label of each task among the lines. The tasks of one slot and node have the same name, and then get the start of their id.
+ * @param {Line[]} lines
  */
-export async function logFile(messages, isWanted, limit = MAX_FILE_LINES) {
-  const log = new LogBuffer();
-  /** @param {Line[]} all */
-  const newest = (all) => all.sort((a, b) => Number(a.order > b.order) - Number(a.order < b.order)).slice(-limit);
-  /** @type {Line[]} */
-  let lines = [];
-  for await (const message of messages) {
-    for (const line of log.decode(message).filter(isWanted)) lines.push(line);
-    if (lines.length > 2 * limit) lines = newest(lines);
-  }
-  if (lines.length >= limit) log.append({ trouble: `a download has at most the last ${formatNumber(limit)} lines` });
-  return [...newest(lines), ...log.results()].map(({ at, source, text }) => `${at ? `${at} ` : ''}${source} | ${text}\n`);
+export function labelsOf(lines) {
+  const names = new Map(lines.map((line) => [line.taskId, line.source]));
+  const all = [...names.values()];
+  /** @param {string} name */
+  const isUnique = (name) => all.indexOf(name) === all.lastIndexOf(name);
+  return new Map([...names].map(([id, name]) => [id, isUnique(name) ? name : `${name} ${id?.slice(0, LABEL_ID_LENGTH)}`]));
 }
 
 /**
- * Returns the period of a job's run. Saved logs outlast the tasks that could identify the run, so its log is selected by time.
- * @param {v1.ScheduledRunJson[]} runs oldest first @param {string | undefined} number
+ * Returns a job's run. Only an older manager needs the period, because it cannot select a run's tasks.
+ * @param {v1.ScheduledRunJson[]} runs oldest first @param {string | undefined} number @returns {Run | undefined}
  */
-export function runRange(runs, number) {
+export function findRun(runs, number) {
+  if (number === undefined) return undefined;
   const index = runs.findIndex((run) => (run.number ?? '0') === number);
-  return index < 0 ? undefined : { number, since: runs[index]?.startedAt, until: runs[index + 1]?.startedAt };
+  const [run, next] = index < 0 ? [undefined, runs[0]] : runs.slice(index);
+  return { number, isRunning: run?.state === 'RUNNING', since: run?.startedAt, until: next?.startedAt };
 }

@@ -1,22 +1,23 @@
 // The log viewer: live output, or a search of the saved logs.
-/** @import { Line } from '../cluster/log.js' */
+/** @import * as v1 from 'mure/v1' */
+/** @import { Line, Run } from '../cluster/log.js' */
 
-import { stream, toCallError } from '../cluster/api.js';
+import { isUnknownField, stream } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
-import { LogBuffer, logFile, MAX_FILE_LINES } from '../cluster/log.js';
+import { LogBuffer } from '../cluster/log.js';
+import { MAX_FILE_LINES } from '../cluster/logfile.js';
 import { subscribe } from '../cluster/subscribe.js';
-import { formatTime, joinNonEmpty, pluralize } from '../format.js';
+import { joinNonEmpty, pluralize } from '../format.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
+import { LogContext } from './logcontext.js';
+import { DownloadButton, LogRows } from './loglines.js';
 import { Panel } from './panels.js';
 
 /** Each task needs a stream from its node, so larger numbers are followed only on request. */
 const MAX_AUTO_FOLLOW_TASKS = 50;
 const MAX_VISIBLE_LINES = 500;
-const MAX_SOURCE_LENGTH = 28;
 const RENDER_INTERVAL_MS = 200;
 const TYPING_PAUSE_MS = 400;
-/** The context of a match is its task's output within this time, which covers a stack trace. */
-const CONTEXT_MS = 1000;
 const HOUR_MS = 3_600_000;
 /** The periods by their length; the last one is limited only by what the nodes keep. */
 const PERIODS = {
@@ -29,10 +30,10 @@ const PERIODS = {
 
 /** @typedef {keyof typeof PERIODS} Period */
 /** @typedef {{target?: string, stack?: string, revision?: string}} Selector */
-/** @typedef {{number?: string, since?: string, until?: string}} Run */
+/** @typedef {{lines: Line[], isCut?: boolean, error?: string, searched?: boolean, ended?: boolean}} LogState */
 
-/** Keeps the end of a long task name, because the tasks of a stack begin alike. @param {string} source */
-const shortSource = (source) => (source.length > MAX_SOURCE_LENGTH ? `…${source.slice(1 - MAX_SOURCE_LENGTH)}` : source);
+/** @type {LogState} */
+const NO_LINES = { lines: [] };
 
 /** Returns the value once it has not changed for a moment. @param {string} value */
 function useSettled(value) {
@@ -44,90 +45,108 @@ function useSettled(value) {
   return settled;
 }
 
-/** @param {Period} period @param {string} grep @param {Line} [match] @param {Run} [run] @returns {import('mure/v1').LogRangeJson} */
-function searchRange(period, grep, match, run) {
-  /** @param {number} ms */
-  const timestamp = (ms) => new Date(Math.max(0, ms)).toISOString();
-  if (match?.at) return { since: timestamp(Date.parse(match.at) - CONTEXT_MS), until: timestamp(Date.parse(match.at) + CONTEXT_MS) };
-  return {
-    since: run?.since ?? timestamp(wallNow() - PERIODS[period]),
-    until: run?.until,
-    tail: MAX_VISIBLE_LINES,
-    ...(grep && { grep, ignoreCase: true }),
-  };
+/**
+ * Returns the request for a view's existing output. A search in the live view covers all that is saved.
+ * @param {Selector} selector @param {Period} period @param {string} grep @param {number} tail @param {Run} [run]
+ * @returns {v1.ReadLogsRequestJson}
+ */
+function requestOf(selector, period, grep, tail, run) {
+  const since = period === 'Live' ? undefined : new Date(Math.max(0, wallNow() - PERIODS[period])).toISOString();
+  return { ...selector, run: run?.number, range: { since, tail, ...(grep && { grep, ignoreCase: true }) }, withRetainedFailures: true };
 }
 
 /**
- * @param {Selector | undefined} selector @param {number} tail @param {Period} period @param {string} text
- * @param {Line} [match] @param {Run} [run]
+ * Returns the request without a field that an older manager has rejected, and a note on what that loses.
+ * @param {v1.ReadLogsRequestJson} request @param {unknown} error @param {Run} [run]
  */
-function useLog(selector, tail, period, text, match, run) {
-  const [state, setState] = useState(/** @type {{lines: Line[], error?: string, done?: boolean}} */ ({ lines: [] }));
-  const grep = period === 'Live' ? '' : text;
+function forOlderManager(request, error, run) {
+  if (isUnknownField(error, 'run')) {
+    const range = { ...request.range, since: run?.since, until: run?.until };
+    const trouble = "the manager is older: lines are selected by time, so this run's may be missing, or another run's may be included";
+    return { request: { ...request, run: undefined, range }, trouble };
+  }
+  if (!isUnknownField(error, 'ignoreCase')) return undefined;
+  const range = { ...request.range, ignoreCase: undefined };
+  return { request: { ...request, range }, trouble: 'the manager is older: lines that differ in case are missing' };
+}
+
+/**
+ * Reads a log again for a download, because the viewer has only its last lines.
+ * @param {v1.ReadLogsRequestJson} request @param {AbortSignal} signal @param {Run} [run] @returns {AsyncGenerator<v1.ReadLogsResponseJson>}
+ */
+async function* readAll(request, signal, run) {
+  try {
+    yield* stream('ReadLogs', request, signal, false);
+  } catch (error) {
+    const older = forOlderManager(request, error, run);
+    if (!older) throw error;
+    yield { trouble: older.trouble };
+    yield* readAll(older.request, signal, run);
+  }
+}
+
+/** @param {Selector | undefined} selector @param {number} liveTail @param {Period} period @param {string} grep @param {Run} [run] @returns {LogState} */
+function useLog(selector, liveTail, period, grep, run) {
+  const key = JSON.stringify([selector, period, grep, run?.number]);
+  const [state, setState] = useState(/** @type {LogState & {key?: string}} */ ({ lines: [] }));
   useEffect(() => {
-    setState({ lines: [] });
     if (!selector) return;
     const log = new LogBuffer();
-    const snapshot = () => (period === 'Live' ? [...log.lines] : log.results());
-    const range = period === 'Live' ? { follow: true, tail, since: run?.since } : searchRange(period, grep, match, run);
+    const isSearch = period !== 'Live' || grep !== '';
+    const tail = isSearch ? MAX_VISIBLE_LINES : liveTail;
+    let request = requestOf(selector, period, grep, tail, run);
+    // A live search is followed only once it has ended, because nothing else shows that it has covered the existing output.
+    let follow = !isSearch;
+    /** @type {Omit<LogState, 'lines'>} */
+    const progress = { searched: !isSearch };
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    const unsubscribe = subscribe('ReadLogs', {
-      request: () => ({ ...selector, range, withRetainedFailures: true, received: log.received() }),
-      onMessage(message) {
-        if (match && message.log && message.log.taskId !== match.taskId) return;
-        log.append(message);
-        timer ??= setTimeout(() => {
-          timer = undefined;
-          setState({ lines: snapshot() });
-        }, RENDER_INTERVAL_MS);
-      },
-      onEnd() {
-        clearTimeout(timer);
-        setState({ lines: snapshot(), done: true });
-      },
-      onError({ code, message }) {
-        if (range.ignoreCase && message.includes('ignoreCase')) {
-          delete range.ignoreCase;
-          log.append({ trouble: 'the manager is older: lines that differ in case are missing' });
-        } else if (code !== 'unavailable') {
-          // Unavailable managers are already reported by the outage banner.
-          setState({ lines: snapshot(), error: message });
-        }
-      },
-    });
+    /** @param {Omit<LogState, 'lines'>} [change] */
+    function render(change) {
+      clearTimeout(timer);
+      timer = undefined;
+      const lines = isSearch ? log.results() : [...log.lines];
+      setState({ ...Object.assign(progress, change), key, lines, isCut: log.isCut(tail) || lines.length > MAX_VISIBLE_LINES });
+    }
+    const read = () =>
+      subscribe('ReadLogs', {
+        request: () => ({ ...request, range: { ...request.range, follow }, received: log.received() }),
+        onMessage(message) {
+          log.append(message);
+          timer ??= setTimeout(() => render({ error: undefined }), RENDER_INTERVAL_MS);
+        },
+        onEnd() {
+          const ended = follow || period !== 'Live';
+          render({ searched: true, ended, error: undefined });
+          follow = true;
+          if (!ended) unsubscribe = read();
+        },
+        onError(error) {
+          const older = forOlderManager(request, error, run);
+          if (older) {
+            request = older.request;
+            log.append({ trouble: older.trouble });
+          } else if (error.code !== 'unavailable' || !progress.searched) {
+            // The outage banner already explains why a followed log stands still.
+            render({ error: error.message });
+          }
+        },
+      });
+    let unsubscribe = read();
     return () => {
       unsubscribe();
       clearTimeout(timer);
+      setState({ lines: [] });
     };
-  }, [JSON.stringify(selector), period, grep, match, JSON.stringify(run)]);
-  return state;
+  }, [key]);
+  return state.key === key ? state : NO_LINES;
 }
 
-/**
- * Reads the log again and saves it as a file, because the viewer has only its last lines.
- * @param {{fileName: string, request: () => import('mure/v1').ReadLogsRequestJson, isWanted: (line: Line) => boolean}} props
- */
-function DownloadButton({ fileName, request, isWanted }) {
-  const [state, setState] = useState(/** @type {{busy?: boolean, error?: string}} */ ({}));
-  const controller = useRef(new AbortController()).current;
-  useEffect(() => () => controller.abort(), []);
-  async function download() {
-    if (state.busy) return;
-    setState({ busy: true });
-    try {
-      const lines = await logFile(stream('ReadLogs', request(), controller.signal, false), isWanted);
-      const href = URL.createObjectURL(new Blob(lines, { type: 'text/plain' }));
-      Object.assign(document.createElement('a'), { href, download: fileName }).click();
-      URL.revokeObjectURL(href);
-      setState({});
-    } catch (cause) {
-      setState({ error: toCallError(cause).message });
-    }
-  }
-  return html`
-    ${state.error && html`<span class="error" role="alert">The download failed: ${state.error}</span>`}
-    <button class="quiet" onClick=${download}>${state.busy ? 'Downloading …' : 'Download'}</button>`;
+/** Says why a view has no lines, and which part of the log that is true for. @param {Period} period @param {string} grep @param {boolean} isIncomplete */
+function emptyText(period, grep, isIncomplete) {
+  if (period === 'Live' && !grep) return 'No output yet.';
+  const part = period.startsWith('Last') ? ` in the ${period.toLowerCase()}` : '';
+  return `${grep ? 'No matching lines' : 'No output'}${isIncomplete ? ' in the part that could be read' : part}.`;
 }
 
 /**
@@ -144,30 +163,31 @@ export function Logs({ name, selector, taskCount, selectedTask, selectedRevision
   const [following, setFollowing] = useState(taskCount <= MAX_AUTO_FOLLOW_TASKS);
   const [query, setQuery] = useState('');
   const [chosenPeriod, setPeriod] = useState(/** @type {Period} */ ('Live'));
-  // The newest run is followed until the next one starts.
-  const period = selectedRun ? (selectedRun.until ? 'All saved' : 'Live') : chosenPeriod;
+  const period = selectedRun ? (selectedRun.isRunning ? 'Live' : 'All saved') : chosenPeriod;
   const [showTimes, setShowTimes] = useState(false);
   // Freezes the lines while the user has scrolled up.
   const [frozenLines, setFrozenLines] = useState(/** @type {Line[] | undefined} */ (undefined));
   // The search result whose context is shown.
   const [match, setMatch] = useState(/** @type {Line | undefined} */ (undefined));
-  useLayoutEffect(() => setMatch(undefined), [query, period, selectedTask, selectedRevision, selectedRun?.number]);
+  useLayoutEffect(() => setMatch(undefined), [selectedTask, selectedRevision, selectedRun?.number]);
   const isLive = period === 'Live';
   const isSelected = Boolean(selectedTask || selectedRevision || selectedRun);
   const isShown = following || isSelected || !isLive;
   const source = selectedTask ? { target: selectedTask.id } : { ...selector, ...(selectedRevision && { revision: selectedRevision }) };
-  const { lines, error, done } = useLog(
-    isShown ? source : undefined,
-    selectedTask || selectedRun ? 500 : taskCount > 12 ? 5 : 50,
-    period,
-    useSettled(query),
-    match,
-    selectedRun,
-  );
+  const grep = useSettled(query);
+  const liveTail = selectedTask || selectedRun ? MAX_VISIBLE_LINES : taskCount > 12 ? 5 : 50;
+  const { lines, isCut, error, searched, ended } = useLog(isShown ? source : undefined, liveTail, period, grep, selectedRun);
+  useLayoutEffect(() => setFrozenLines(undefined), [period, grep]);
   const container = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => {
     if (!frozenLines) container.current?.scrollTo(0, container.current.scrollHeight);
-  }, [lines, frozenLines, query, showTimes]);
+  }, [lines, frozenLines, match, showTimes]);
+  // The button that has left the context is gone.
+  const hadMatch = useRef(false);
+  useLayoutEffect(() => {
+    if (hadMatch.current && document.activeElement === document.body) container.current?.focus();
+    hadMatch.current = Boolean(match);
+  }, [match]);
   useEffect(() => {
     setFrozenLines(undefined);
     setPeriod(selectedRevision ? 'All saved' : 'Live');
@@ -176,60 +196,50 @@ export function Logs({ name, selector, taskCount, selectedTask, selectedRevision
   /** @param {{currentTarget: HTMLElement}} event */
   const onScroll = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) =>
     setFrozenLines(isLive && scrollHeight - scrollTop - clientHeight > 24 ? (frozenLines ?? lines) : undefined);
-  /** @param {Line} line */
-  const passesFilter = ({ source, text }) => !isLive || !query || `${source} ${text}`.toLowerCase().includes(query.toLowerCase());
-  const visibleLines = (frozenLines ?? lines).filter(passesFilter).slice(-MAX_VISIBLE_LINES);
-  const downloadRequest = () => {
-    const range = isLive ? { since: selectedRun?.since } : searchRange(period, query, match, selectedRun);
-    return { ...source, range: { ...range, tail: MAX_FILE_LINES }, withRetainedFailures: true };
-  };
+  const visibleLines = (frozenLines ?? lines).slice(-MAX_VISIBLE_LINES);
   const part = selectedRevision ? `revision ${selectedRevision}` : selectedRun && `run ${selectedRun.number}`;
   const fileName = `${joinNonEmpty([selectedTask?.name ?? name, part?.replace(' ', '-')], '-')}.log`;
-  const width = `${Math.min(MAX_SOURCE_LENGTH, Math.max(0, ...visibleLines.map((line) => line.source.length)))}ch`;
-  /** @param {{target: HTMLSelectElement}} event */
-  const onPeriod = ({ target }) => {
-    setFrozenLines(undefined);
-    setPeriod(/** @type {Period} */ (target.value));
-  };
-  /** @param {Line} [line] */
-  const showContext = (line) => {
-    setMatch(line);
-    container.current?.focus();
-  };
   const periodSelect = html`
-    <select aria-label="Period" value=${period} onChange=${onPeriod}>
+    <select aria-label="Period" value=${period}
+      onChange=${(/** @type {{target: HTMLSelectElement}} */ event) => setPeriod(/** @type {Period} */ (event.target.value))}>
       ${Object.keys(PERIODS).map((label) => html`<option key=${label} value=${label}>${label}</option>`)}
     </select>`;
-  const toolbar = html`
-    ${frozenLines && html`<button class="quiet" onClick=${() => setFrozenLines(undefined)}>Follow again</button>`}
-    ${match && html`<button class="quiet" onClick=${() => showContext()}>All matches</button>`}
-    ${isSelected && html`<button class="quiet" onClick=${onShowAll}>All tasks</button>`}
-    <button class="quiet" aria-pressed=${showTimes} onClick=${() => setShowTimes(!showTimes)}>Times</button>
-    <${DownloadButton} fileName=${fileName} request=${downloadRequest}
-      isWanted=${(/** @type {Line} */ line) => passesFilter(line) && (!match || line.taskId === match.taskId)} />
-    ${!selectedRun && periodSelect}
-    <input type="search" aria-label="Filter the logs" placeholder=${isLive ? 'Filter' : 'Search'} value=${query}
-      onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
   if (!isShown) {
     const followButton = html`<button class="quiet" onClick=${() => setFollowing(true)}>Follow all ${pluralize(taskCount, 'task')}</button>`;
     return html`<${Panel} title="Logs" note="choose a task below" toolbar=${html`${followButton}${periodSelect}`} />`;
   }
-  const subject = match?.source ?? selectedTask?.name ?? part ?? 'all tasks';
-  const found = visibleLines.length < MAX_VISIBLE_LINES ? 'saved' : `the last ${MAX_VISIBLE_LINES} lines`;
-  const status = isLive ? (frozenLines ? 'paused' : 'live') : done ? found : 'searching';
+  const timesButton = html`<button class="quiet" aria-pressed=${showTimes} onClick=${() => setShowTimes(!showTimes)}>Times</button>`;
+  if (match) {
+    const buttons = html`<button class="quiet" onClick=${() => setMatch(undefined)}>All matches</button>${timesButton}`;
+    return html`<${LogContext} selector=${selectedTask ? source : selector} match=${match} showTimes=${showTimes} buttons=${buttons}
+      fileName=${fileName.replace(/log$/, 'context.log')} />`;
+  }
+  /** @param {AbortSignal} signal */
+  const download = (signal) => readAll(requestOf(source, period, query, MAX_FILE_LINES, selectedRun), signal, selectedRun);
+  const toolbar = html`
+    ${frozenLines && html`<button class="quiet" onClick=${() => setFrozenLines(undefined)}>Follow again</button>`}
+    ${isSelected && html`<button class="quiet" onClick=${onShowAll}>All tasks</button>`}
+    ${timesButton}
+    <${DownloadButton} fileName=${fileName} read=${download} />
+    ${!selectedRun && periodSelect}
+    <input type="search" aria-label="Search the logs" placeholder="Search" value=${query}
+      onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
+  const isSearch = !isLive || grep !== '';
+  const isIncomplete = isSearch && lines.some((line) => line.isError);
+  const isEmpty = isSearch ? searched && visibleLines.every((line) => line.isError) : !visibleLines.length;
+  const status = joinNonEmpty([
+    isLive && !ended ? (frozenLines ? 'paused' : 'live') : 'saved',
+    isCut && (isSearch || ended) && (grep ? 'the last matches' : 'the last lines'),
+    isIncomplete && 'incomplete',
+  ]);
+  const note = `of ${selectedTask?.name ?? part ?? 'all tasks'}, ${isSearch && !searched ? 'searching' : status}`;
   return html`
-    <${Panel} title="Logs" note="of ${subject}, ${status}" toolbar=${toolbar}>
-      <div class="output log" ref=${container} role="log" aria-live="off" aria-label="Lines" tabindex="0" onScroll=${onScroll}
-        style=${{ '--source': width }}>
-        ${visibleLines.map(
-          (line) => html`
-            <div key=${line.key} class=${line.isError ? 'note' : ''}>
-              ${showTimes && html`<time title=${line.at && new Date(line.at).toLocaleString()}>${line.at && formatTime(line.at)}</time>`}<span class="source" title=${line.source}>${shortSource(line.source)}</span><span>${line.text}</span>
-              ${!isLive && query && !match && line.at && html`<button class="quiet" onClick=${() => showContext(line)}>Context</button>`}
-            </div>`,
-        )}
+    <${Panel} title="Logs" note=${note} toolbar=${toolbar}>
+      <div class="output log" ref=${container} role="log" aria-live="off" aria-label="Lines" tabindex="0" onScroll=${onScroll}>
+        ${isCut && html`<div class="edge">${grep ? 'Download also has earlier matches.' : 'Search and Download also cover earlier lines.'}</div>`}
+        <${LogRows} lines=${visibleLines} showTimes=${showTimes} onContext=${grep ? setMatch : undefined} />
         ${error && html`<div class="note">${error}</div>`}
-        ${!visibleLines.length && !error && (isLive || done) && html`<div class="none">${query ? 'No matching lines.' : isLive ? 'No output yet.' : 'No output in this period.'}</div>`}
+        ${isEmpty && !error && html`<div class="none">${emptyText(ended && isLive ? 'All saved' : period, grep, isIncomplete)}</div>`}
       </div>
     <//>`;
 }

@@ -6,7 +6,7 @@ import { ActionButton } from '../actions/button.js';
 import { call } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { useQuery, useService, useUsage } from '../cluster/hooks.js';
-import { runRange } from '../cluster/log.js';
+import { findRun } from '../cluster/log.js';
 import { Logs } from '../components/logs.js';
 import { Loading, NotFound, PageHeader, Problems } from '../components/panels.js';
 import {
@@ -96,7 +96,7 @@ function ServiceDetails({ snapshot }) {
         ${service.scheduleStatus && html`<${Runs} schedule=${service.spec?.schedule} status=${service.scheduleStatus} onShowLog=${showRunLog} />`}
         ${domains?.some((domain) => domain.target) && html`<${Traffic} id=${id} currentRevision=${summary.revision} verdict=${finalVerdict} />`}
         <${Logs} name=${summary.name} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${shownLog.task}
-          selectedRevision=${shownLog.revision} selectedRun=${runRange(service.scheduleStatus?.runs ?? [], shownLog.run)}
+          selectedRevision=${shownLog.revision} selectedRun=${findRun(service.scheduleStatus?.runs ?? [], shownLog.run)}
           onShowAll=${() => setShownLog({})} />
         <${Tasks} id=${id} stack=${summary.stack} tasks=${tasks} usage=${usage} onShowLog=${showTaskLog} />
       </div>

@@ -34,7 +34,8 @@ import picocli.CommandLine;
 class PlanExitCodeTest extends TestWithManager {
 
     static final List<String> COMMANDS = List.of("image prune", "import --from unix:///nonexistent",
-            "node update --availability drain n1", "rollout abort web", "rollout promote web", "rollout resume web",
+            "node update --availability drain n1", "rollout abort web", "rollout pause web", "rollout promote web",
+            "rollout resume web",
             "rollout step web", "service restart web", "service rollback web", "service scale web=2",
             "service update web", "stack deploy shop", "stack rollback shop", "swarm accept-loss",
             "volume move data n1");

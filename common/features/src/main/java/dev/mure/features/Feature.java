@@ -59,6 +59,8 @@ public enum Feature {
     STATE_QUOTA(22),
     /** Leaders compare the configs that a deployer sends, rather than deny them. */
     CONFIG_COMPARISON(22),
+    /** Leaders check the token of a plan. */
+    PLAN_TOKENS(22),
     /** Agents copy the volumes of a group in one pause. */
     BACKUP_GROUPS(ServeOrder.getDescriptor(), ServeOrder.GROUP_ID_FIELD_NUMBER),
     /** Agents run a primary command, and answer role queries. */

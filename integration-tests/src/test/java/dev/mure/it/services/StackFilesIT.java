@@ -156,7 +156,7 @@ class StackFilesIT {
     /** Asserts that switching to {@code mure stack deploy} would restart nothing. */
     private static void assertUnchanged(MureCli mure, String file, String stack) {
         assertThat(mure.run("stack", "deploy", "--plan", "--resolve-image", "changed", "-c", file, stack).succeeded()
-                .lines())
+                .lines().filter(line -> !line.startsWith("Plan token: ")))
                 .isNotEmpty().allMatch(line -> line.startsWith("unchanged"));
     }
 }

@@ -72,7 +72,7 @@ class StackLifecycleIT {
             assertThat(mure.run("stack", "rollback", "shop").succeeded())
                     .endsWith("nothing changes. To go further back: mure stack rollback --to 1 shop\n");
             assertThat(mure.run("stack", "rollback", "--to", "1", "--plan", "shop").succeeded())
-                    .endsWith("and are not undone: shop_migrate\n");
+                    .contains("and are not undone: shop_migrate\nPlan token: ");
             killLeaderDuring(mure.start("stack", "rollback", "--to", "1", "shop"), "rolling back").succeeded();
             assertThat(mure.run("stack", "history", "--format", "{{.Deployment}} {{.Outcome}}", "shop").succeeded())
                     .isEqualTo("3 failed\n2 rolled back\n1 completed, current\n");

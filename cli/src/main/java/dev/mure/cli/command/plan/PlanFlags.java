@@ -1,6 +1,7 @@
 package dev.mure.cli.command.plan;
 
 import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanUpdateResponse;
@@ -15,7 +16,33 @@ public final class PlanFlags {
     public static final String SHOW_VALUES_HELP =
             "With --plan, print the values of changed variables. Read-only operators get none.";
 
+    public static final String TOKEN = "--plan-token";
+    public static final String TOKEN_HELP =
+            "Change nothing unless the result is still that of the --plan which printed this token.";
+
     private PlanFlags() {}
+
+    /** Returns the token to send; empty if there is none. An empty value is an error, because it would check nothing. */
+    public static String token(Flags flags) {
+        String token = flags.value(TOKEN);
+        if (token == null) {
+            return "";
+        }
+        if (flags.isSet("--plan")) {
+            throw new CliUsageException(TOKEN + " carries out a plan, and --plan makes one: leave one of them out");
+        }
+        if (token.isEmpty()) {
+            throw Flags.invalid(TOKEN, token, "the token that --plan has printed");
+        }
+        return token;
+    }
+
+    /** Prints the last line of a plan. A cluster with an older manager issues no token. */
+    public static void printToken(Invocation invocation, String token) {
+        if (!token.isEmpty()) {
+            invocation.out().append("Plan token: ").append(token).append('\n');
+        }
+    }
 
     /** True for a dry run. Rejects the flags of a plan without one, because their user does not expect a change. */
     public static boolean isPlan(Flags flags) {

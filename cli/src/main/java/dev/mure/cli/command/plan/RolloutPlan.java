@@ -4,6 +4,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
+import dev.mure.v1.UpdateServiceResponse;
 
 /** Implements {@code --plan} for the commands that control a rollout or roll back a service. */
 public final class RolloutPlan {
@@ -16,6 +17,16 @@ public final class RolloutPlan {
     public static final String UNDOES_ROLLBACK = ", which undoes the previous rollback";
 
     private RolloutPlan() {}
+
+    /** Prints the plan of an action that has no waves: a fixed line, unless nothing would change. */
+    public static ExitCode showBrief(Invocation invocation, PlanRolloutRequest.Builder request, String effect) {
+        PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
+        invocation.out()
+                .append(plan.getEffect() == UpdateServiceResponse.Effect.UNCHANGED ? "Nothing would change." : effect)
+                .append('\n');
+        PlanFlags.printToken(invocation, plan.getPlanToken());
+        return PlanFlags.exitCode(invocation.flags(), plan);
+    }
 
     /**
      * Requests the plan and prints it.
@@ -34,6 +45,7 @@ public final class RolloutPlan {
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
                     service + " would continue to revision " + plan.getRevision() + ".\n";
         }).append(UpdatePlanText.details(service, plan));
+        PlanFlags.printToken(invocation, plan.getPlanToken());
         return PlanFlags.exitCode(invocation.flags(), plan);
     }
 }

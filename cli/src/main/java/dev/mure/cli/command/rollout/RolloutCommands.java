@@ -84,7 +84,7 @@ public final class RolloutCommands implements CommandGroup {
         @Override
         public CommandSpec spec() {
             return FlagSpecs.command("[OPTIONS] SERVICE [N]", "Replace N more tasks (1 by default), then pause.")
-                    .plan(RolloutPlan.HELP).build();
+                    .plan(RolloutPlan.HELP).value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP).build();
         }
 
         @Override
@@ -139,7 +139,8 @@ public final class RolloutCommands implements CommandGroup {
                     .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the last revision that worked.", "",
                             "Uses the service's rollback policy; 'rollout watch' shows the progress. During a"
                                     + " deployment, the whole stack is rolled back.")
-                    .plan(RolloutPlan.HELP).flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP).build();
+                    .plan(RolloutPlan.HELP).flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
+                    .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP).build();
         }
 
         @Override

@@ -47,24 +47,26 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
 
     @Override
     public CommandSpec spec() {
-        return action.hasPause()
-                ? FlagSpecs.command("SERVICE", description, "", details).build()
-                : FlagSpecs.command("[OPTIONS] SERVICE", description, "", details).plan(RolloutPlan.HELP)
-                        .build();
+        return FlagSpecs.command("[OPTIONS] SERVICE", description, "", details)
+                .plan(action.hasPause() ? "Dry run: show whether the rollout would pause." : RolloutPlan.HELP)
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP).build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        return !action.hasPause() && PlanFlags.isPlan(invocation.flags())
+        return PlanFlags.isPlan(invocation.flags())
                 ? plan(invocation, service, action.toBuilder())
                 : sendAndConfirm(invocation, service, action.toBuilder(), confirmation);
     }
 
     /** Prints the plan for the request without executing it. */
     static ExitCode plan(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
-        return RolloutPlan.show(invocation, service,
-                PlanRolloutRequest.newBuilder().setControl(action.setService(service)));
+        PlanRolloutRequest.Builder request = PlanRolloutRequest.newBuilder()
+                .setControl(action.setService(service).setPlanToken(PlanFlags.token(invocation.flags())));
+        return action.hasPause()
+                ? RolloutPlan.showBrief(invocation, request, "The rollout of " + service + " would pause.")
+                : RolloutPlan.show(invocation, service, request);
     }
 
     /**
@@ -82,6 +84,7 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
     }
 
     static ControlRolloutResponse send(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
+        action.setPlanToken(PlanFlags.token(invocation.flags()));
         return invocation.client()
                 .call(action.setRequest(invocation.newRequestId(0)).setService(service).build(),
                         ControlRolloutResponse.getDefaultInstance());

@@ -6,8 +6,8 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.plan.RolloutPlan;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RestartSlotRequest;
 import dev.mure.v1.RestartSlotResponse;
 import java.util.List;
@@ -25,6 +25,7 @@ final class ServiceRestart implements Command {
                 "", "A slot such as web.2 restarts in the update order and within the disruption budget, without a new"
                         + " revision.")
                 .plan(RolloutPlan.HELP)
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -37,11 +38,13 @@ final class ServiceRestart implements Command {
         if (dot < 0) {
             return new ServiceUpdate().run(invocation.withFlag("--force"));
         }
+        RestartSlotRequest.Builder request =
+                RestartSlotRequest.newBuilder().setSlot(target).setPlanToken(PlanFlags.token(invocation.flags()));
         if (PlanFlags.isPlan(invocation.flags())) {
-            throw new CliUsageException("--plan is for a whole service: leave it out, or the slot's number");
+            return RolloutPlan.showBrief(invocation, PlanRolloutRequest.newBuilder().setRestart(request),
+                    "The task of " + target + " would be replaced by an identical one.");
         }
-        RestartSlotResponse restart = invocation.client().call(
-                RestartSlotRequest.newBuilder().setRequest(invocation.newRequestId(0)).setSlot(target).build(),
+        RestartSlotResponse restart = invocation.client().call(request.setRequest(invocation.newRequestId(0)).build(),
                 RestartSlotResponse.getDefaultInstance());
         if (restart.getUnchanged()) {
             invocation.warn(List.of(target + " is getting a new task already"));

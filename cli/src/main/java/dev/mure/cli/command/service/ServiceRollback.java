@@ -32,6 +32,7 @@ final class ServiceRollback implements Command {
                                 + " release, even if such an update was the last change.")
                 .plan(RolloutPlan.HELP)
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -52,7 +53,7 @@ final class ServiceRollback implements Command {
     static ExitCode rollBack(Invocation invocation, String service, long toRevision, boolean keepContent) {
         RollbackServiceRequest.Builder request =
                 RollbackServiceRequest.newBuilder().setService(service).setToRevision(toRevision)
-                        .setKeepContent(keepContent);
+                        .setKeepContent(keepContent).setPlanToken(PlanFlags.token(invocation.flags()));
         if (PlanFlags.isPlan(invocation.flags())) {
             return RolloutPlan.show(invocation, service, PlanRolloutRequest.newBuilder().setRollback(request));
         }

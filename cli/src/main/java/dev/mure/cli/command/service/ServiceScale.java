@@ -9,6 +9,7 @@ import dev.mure.cli.command.names.NameHints;
 import dev.mure.cli.command.names.NameKind;
 import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.service.flags.SpecFlags;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanUpdateResponse;
@@ -50,6 +51,7 @@ final class ServiceScale implements Command {
                         "Change the number of tasks of one or more services.")
                 .plan("Dry run: show what would change, which slots would be removed, and what would block"
                         + " the new ones. Exits with 1 if there are blockers.")
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP)
                 .flag("-d", "--detach", "Do not wait for the services to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -59,6 +61,9 @@ final class ServiceScale implements Command {
         List<ScaleTarget> targets = new ArrayList<>();
         for (String argument : invocation.flags().requireArguments("SERVICE=REPLICAS")) {
             targets.add(ScaleTarget.parse(argument));
+        }
+        if (targets.size() > 1 && invocation.flags().has(PlanFlags.TOKEN)) {
+            throw new CliUsageException(PlanFlags.TOKEN + " is for one service: scale each with its own token");
         }
         ExitCode exitCode = ExitCode.OK;
         List<ScaledService> scaled = new ArrayList<>();

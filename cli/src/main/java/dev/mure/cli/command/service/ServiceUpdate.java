@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure service update}. Without a flag it resumes a paused update. */
 final class ServiceUpdate implements Command {
     private static final String[] REMOVALS_AND_QUIET =
-            Stream.concat(Stream.of("--quiet"), SpecTable.LISTS.stream().map(ListFlags::removeFlag))
+            Stream.concat(Stream.of("--quiet", PlanFlags.TOKEN), SpecTable.LISTS.stream().map(ListFlags::removeFlag))
                     .toArray(String[]::new);
 
     @Override
@@ -48,6 +48,7 @@ final class ServiceUpdate implements Command {
                 .plan("Dry run: show what would change, in which waves, how long it would take and what would"
                         + " block it. Exits with 1 if there are blockers.")
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP)
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
         SpecTable.LISTS.forEach(list -> list.declareForUpdate(specs.group(SpecTable.group(list))));
         return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(specs.group("")))).build();
@@ -59,7 +60,7 @@ final class ServiceUpdate implements Command {
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
             if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE,
-                    PlanFlags.SHOW_VALUES)) {
+                    PlanFlags.SHOW_VALUES, PlanFlags.TOKEN)) {
                 throw new CliUsageException("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0, false);
@@ -86,7 +87,7 @@ final class ServiceUpdate implements Command {
             }
         };
         boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", PlanFlags.EXIT_CODE,
-                PlanFlags.SHOW_VALUES, "--if-revision");
+                PlanFlags.SHOW_VALUES, PlanFlags.TOKEN, "--if-revision");
         if (PlanFlags.isPlan(flags)) {
             ServiceUpdater.PreparedUpdate planned = ServiceUpdater.prepare(invocation, service, change, ifRevision);
             SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
@@ -114,17 +115,21 @@ final class ServiceUpdate implements Command {
     static PlanUpdateResponse showPlan(Invocation invocation, String service, ServiceUpdater.PreparedUpdate planned,
             boolean resumes) {
         UpdateServiceRequest request = resumes ? planned.request() : planned.keepingPause();
-        PlanUpdateResponse plan = !resumes && planned.changesNothing()
-                ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
-                : invocation.client()
-                        .call(PlanUpdateRequest.newBuilder().setUpdate(request)
-                                .setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES)).build(),
-                                PlanUpdateResponse.getDefaultInstance(),
-                                ControlClient.imageLookupTime(planned.request().getImageChoice()));
+        PlanUpdateResponse plan = invocation.client()
+                .call(PlanUpdateRequest.newBuilder().setUpdate(request)
+                        .setShowValues(invocation.flags().isSet(PlanFlags.SHOW_VALUES)).build(),
+                        PlanUpdateResponse.getDefaultInstance(),
+                        ControlClient.imageLookupTime(planned.request().getImageChoice()));
+        if (!resumes && planned.changesNothing()) {
+            // Whatever else the plan forecasts happens without this command too.
+            plan = PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED)
+                    .setPlanToken(plan.getPlanToken()).build();
+        }
         invocation.warn(plan.getWarningsList());
         invocation.out().append(planned.request().getSpec().hasSchedule()
                 ? UpdatePlanText.printForScheduledJob(service, plan, planned.forces())
                 : UpdatePlanText.print(service, plan));
+        PlanFlags.printToken(invocation, plan.getPlanToken());
         return plan;
     }
 

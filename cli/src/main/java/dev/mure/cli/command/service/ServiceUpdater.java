@@ -1,6 +1,7 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.CommandException;
@@ -118,18 +119,22 @@ public final class ServiceUpdater {
         Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
         for (int attempt = 0;; attempt++) {
             PreparedUpdate prepared = prepare(invocation, service, change, ifRevision);
-            if (pauseHandling != PauseHandling.RESUME && prepared.changesNothing()) {
+            // Only the leader can tell whether a plan still holds, and a retry would fail again.
+            boolean planned = !prepared.request().getPlanToken().isEmpty();
+            if (pauseHandling != PauseHandling.RESUME && prepared.changesNothing() && !planned) {
                 return new UpdateResult(prepared.before(), false, UpdateServiceResponse.newBuilder()
                         .setId(prepared.before().getId()).setEffect(UpdateServiceResponse.Effect.UNCHANGED)
                         .setRevision(prepared.before().getRevision()).setIndex(prepared.index()).build());
             }
+            boolean keepsPause = pauseHandling == PauseHandling.KEEP_PAUSED
+                    || (pauseHandling == PauseHandling.UNAFFECTED && prepared.changesNothing());
             try {
                 return new UpdateResult(prepared.before(), true, invocation.client()
-                        .call(pauseHandling == PauseHandling.KEEP_PAUSED ? prepared.keepingPause() : prepared.request(),
+                        .call(keepsPause ? prepared.keepingPause() : prepared.request(),
                                 UpdateServiceResponse.getDefaultInstance(),
                                 ControlClient.imageLookupTime(prepared.request().getImageChoice())));
             } catch (ControlApiException e) {
-                if (e.code() != Code.ABORTED || deadline.isExpired()) {
+                if (e.code() != Code.ABORTED || planned || deadline.isExpired()) {
                     throw e;
                 }
             }
@@ -144,6 +149,7 @@ public final class ServiceUpdater {
 
     /** Reads the service and prepares the update for its current spec. */
     static PreparedUpdate prepare(Invocation invocation, String service, Change change, long ifRevision) {
+        String token = PlanFlags.token(invocation.flags());
         GetServiceResponse response =
                 invocation.client().call(GetServiceRequest.newBuilder().setService(service).build(),
                         GetServiceResponse.getDefaultInstance());
@@ -154,7 +160,7 @@ public final class ServiceUpdater {
         }
         UpdateServiceRequest.Builder request = UpdateServiceRequest.newBuilder()
                 .setRequest(invocation.newRequestId(response.getIndex())).setService(response.getService().getId())
-                .setSpecVersion(response.getService().getSpecVersion()).setIfRevision(ifRevision)
+                .setSpecVersion(response.getService().getSpecVersion()).setIfRevision(ifRevision).setPlanToken(token)
                 .setSpec(change.apply(response.getService().getSpec()));
         change.complete(request);
         return new PreparedUpdate(response.getService(), response.getIndex(), request.build());

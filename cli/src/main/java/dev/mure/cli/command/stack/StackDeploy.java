@@ -86,6 +86,7 @@ final class StackDeploy implements Command {
                         + " cluster. With --plan, the images are built but not sent.")
                 .plan("Dry run: show what is new, changed, unchanged and gone, and why.")
                 .flag(PlanFlags.SHOW_VALUES, PlanFlags.SHOW_VALUES_HELP)
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP)
                 .flag("--prune",
                         "Remove services that are no longer in any file. Services of inactive profiles are kept.")
                 .value(RESOLVE_IMAGE, "WHEN",
@@ -113,6 +114,7 @@ final class StackDeploy implements Command {
                 .setPrune(flags.isSet("--prune"))
                 .setImageChoice(choice)
                 .setShowValues(flags.isSet(PlanFlags.SHOW_VALUES))
+                .setPlanToken(PlanFlags.token(flags))
                 .setMessage(message);
         if (!restricted) {
             RelativeMountCheck.run(invocation, application.project().relativeMounts(application.stack()));
@@ -196,6 +198,7 @@ final class StackDeploy implements Command {
         MessageFlag.warnIfUnused(invocation, plan.getChangesList().stream().anyMatch(StackChange::hasRelease));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
+        PlanFlags.printToken(invocation, plan.getPlanToken());
         return PlanFlags.exitCode(invocation.flags(), plan.getChangesList().stream().map(StackChange::getEffect)
                 .anyMatch(effect -> effect != StackChange.Effect.UNCHANGED && effect != StackChange.Effect.LEFT));
     }

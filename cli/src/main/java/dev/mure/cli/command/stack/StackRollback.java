@@ -24,7 +24,8 @@ final class StackRollback implements Command {
                         + " running jobs to finish. Within an hour of an automatic rollback, only --to goes further"
                         + " back.")
                 .value("--to", "DEPLOYMENT", "Deployment to return to, as listed by 'stack history'.")
-                .plan("Dry run: show each service's target, and the jobs that are not undone."))
+                .plan("Dry run: show each service's target, and the jobs that are not undone.")
+                .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP))
                 .build();
     }
 
@@ -32,8 +33,9 @@ final class StackRollback implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String stack = flags.onlyArgument("STACK");
-        RollBackStackRequest.Builder request = RollBackStackRequest.newBuilder().setStack(stack)
-                .setToDeployment(flags.has("--to") ? flags.positiveNumber("--to") : 0);
+        RollBackStackRequest.Builder request =
+                RollBackStackRequest.newBuilder().setStack(stack).setPlanToken(PlanFlags.token(flags))
+                        .setToDeployment(flags.has("--to") ? flags.positiveNumber("--to") : 0);
         boolean plan = PlanFlags.isPlan(flags);
         RollBackStackResponse response = invocation.client().call(plan
                 ? PlanStackRollbackRequest.newBuilder().setRollback(request).build()
@@ -42,11 +44,13 @@ final class StackRollback implements Command {
         invocation.err().flush();
         if (response.getUnchanged()) {
             invocation.out().append(describeUnchanged(stack, response)).append('\n');
+            PlanFlags.printToken(invocation, response.getPlanToken());
             return ExitCode.OK;
         }
         if (plan || !flags.isSet("--quiet")) {
             printTargets(invocation, response);
         }
+        PlanFlags.printToken(invocation, response.getPlanToken());
         return plan
                 ? PlanFlags.exitCode(flags, true)
                 : new StackFollower(invocation, stack).followRollback(response.getRolloutIndex(),

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.RestartSlotRequest;
 import dev.mure.v1.RestartSlotResponse;
 import java.io.IOException;
@@ -34,9 +36,11 @@ class ServiceRestartTest extends TestWithManager {
 
     @Test
     void aPlanDoesNotRestartASlot() {
-        assertThat(mure("service", "restart", "--plan", "redis.2")).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "",
-                "mure: --plan is for a whole service: leave it out, or the slot's number;"
-                        + " see 'mure service restart --help'\n"));
-        assertThat(manager.requests()).isEmpty();
+        manager.respond("PlanRollout", PlanUpdateResponse.getDefaultInstance()).respond("GetSwarmStatus",
+                GetSwarmStatusResponse.getDefaultInstance());
+
+        assertThat(mure("service", "restart", "--plan", "redis.2")).isEqualTo(
+                new CliRun(ExitCode.OK, "The task of redis.2 would be replaced by an identical one.\n", ""));
+        assertThat(manager.bodies("RestartSlot")).isEmpty();
     }
 }

@@ -12,6 +12,7 @@ import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.PauseCause;
+import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
@@ -161,6 +162,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 .endsWith("mure: nothing was changed, and the rollout stays paused (paused after the canary):"
                         + " continue with 'mure rollout resume redis', roll back with 'mure rollout abort redis'\n");
         assertThat(manager.bodies("UpdateService")).isEmpty();
+        manager.respond("PlanUpdate", PlanUpdateResponse.getDefaultInstance()).respond("GetSwarmStatus",
+                GetSwarmStatusResponse.getDefaultInstance());
         assertThat(updatePaused(PauseCause.PAUSE_CAUSE_CANARY, (flags + " --plan").split(" +")).out())
                 .isEqualTo("Nothing would change.\n");
     }

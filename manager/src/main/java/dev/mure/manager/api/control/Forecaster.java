@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control;
 
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.token.PlanToken;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
@@ -38,7 +39,13 @@ public final class Forecaster {
      *
      * @param state the state before the decision
      */
-    public record DryRun<A>(ClusterState state, long nowMillis, DecisionResult<A> result) {}
+    public record DryRun<A>(ClusterState state, long nowMillis, DecisionResult<A> result) {
+
+        /** Returns the token that ties the real request to this dry run. */
+        public String token(PlanToken action) throws RejectedException {
+            return action.issue(state, result, nowMillis);
+        }
+    }
 
     private record PendingSnapshot(ClusterState state, long nowMillis) {}
 

@@ -133,7 +133,7 @@ public final class RestrictedDeployment {
         StackSpec spec = request.getStack();
         Stack stack = policy.requireAvailable(spec.getName());
         AllowedFields.requireOnly("", request, "request", "stack", "image_choice", "inactive_services", "message",
-                "env_file_lines", "show_values");
+                "env_file_lines", "show_values", "plan_token");
         AllowedFields.requireOnly("", spec, "name", "networks", "secrets", "configs", "services", "volumes");
         DeployStack.checkStructure(spec);
         for (StackNetwork network : spec.getNetworksList()) {

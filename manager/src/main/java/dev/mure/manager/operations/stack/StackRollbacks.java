@@ -83,10 +83,14 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         return rollback.build();
     }
 
+    /** Returns the automatic rollback that follows if the service fails in the deployment under way. */
+    public StackRollout afterFailureOf(Service failed) {
+        return afterFailure(object.getStack().getRollout().toBuilder().setFailedService(failed.getName()).build());
+    }
+
     /** Describes the automatic rollback that follows if the service fails in the deployment under way. */
     public PlannedStackRollback planAfterFailure(Service failed) {
-        StackRollout rollback =
-                afterFailure(object.getStack().getRollout().toBuilder().setFailedService(failed.getName()).build());
+        StackRollout rollback = afterFailureOf(failed);
         return PlannedStackRollback.newBuilder().setStack(object.getName())
                 .addAllTargets(StackRollbackPlan.describeTargets(state, rollback))
                 .addAllWarnings(StackStates.rollbackWarnings(rollback)).build();

@@ -20,6 +20,7 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.RollbackTargets;
@@ -81,7 +82,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         this.images = new ImageResolver(reads, agents);
         this.existingData = new ExistingDataQuery(agents, reads::stale);
         this.checks = new HazardChecks(existingData);
-        this.plans = new UpdatePlans(forecaster, this::update);
+        this.plans = new UpdatePlans(forecaster, ids, this::update);
         this.patches = new PatchHandler(reads, ImageResolver.lenient(reads, agents), checks);
     }
 
@@ -98,14 +99,20 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         });
         methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
-        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> update(images.pin(request)));
-        methods.write(ControlGrpc.getPatchServiceMethod(), patches);
+        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> ServiceTokens.update(request.getService())
+                .require(request.getPlanToken(), update(images.pin(request))));
+        methods.write(ControlGrpc.getPatchServiceMethod(), request -> ServiceTokens.update(request.getService())
+                .require(request.getPlanToken(), patches.decision(request)));
         methods.unary(ControlGrpc.getPlanUpdateMethod(),
                 request -> plans.plan(images.pin(request.getUpdate()), request.getShowValues()));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
-        methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
-        methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
-        methods.write(ControlGrpc.getRestartSlotMethod(), request -> new RestartSlot(request.getSlot(), ids));
+        methods.write(ControlGrpc.getRollbackServiceMethod(),
+                request -> ServiceTokens.rollback(request).require(request.getPlanToken(),
+                        new RollbackService(request)));
+        methods.write(ControlGrpc.getControlRolloutMethod(),
+                request -> ServiceTokens.control(request).require(request.getPlanToken(), new ControlRollout(request)));
+        methods.write(ControlGrpc.getRestartSlotMethod(), request -> ServiceTokens.restart(request)
+                .require(request.getPlanToken(), new RestartSlot(request.getSlot(), ids)));
         methods.write(ControlGrpc.getRemoveServiceMethod(), request -> new RemoveService(request.getService()));
         methods.read(ControlGrpc.getGetServiceMethod(),
                 (request, state) -> GetServiceResponse.newBuilder().setService(view(state, request)).build());

@@ -7,9 +7,11 @@ import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.ResolvedSpec;
+import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.stack.StackRollbacks;
+import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
@@ -20,6 +22,7 @@ import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.IdSource;
 import dev.mure.spec.SpecDifference;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.Difference;
@@ -28,6 +31,8 @@ import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
+import dev.mure.v1.RestartSlotRequest;
+import dev.mure.v1.RestartSlotResponse;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RollbackServiceResponse;
 import dev.mure.v1.Service;
@@ -47,11 +52,13 @@ import java.util.stream.Collectors;
 final class UpdatePlans {
 
     private final Forecaster forecaster;
+    private final IdSource ids;
     private final ControlMethods.WriteHandler<UpdateServiceRequest, UpdateServiceResponse> updates;
 
-    UpdatePlans(Forecaster forecaster,
+    UpdatePlans(Forecaster forecaster, IdSource ids,
             ControlMethods.WriteHandler<UpdateServiceRequest, UpdateServiceResponse> updates) {
         this.forecaster = forecaster;
+        this.ids = ids;
         this.updates = updates;
     }
 
@@ -64,6 +71,7 @@ final class UpdatePlans {
         ServiceSpec requested = ResolvedSpec.of(dryRun.state(), response.getId(), update.getSpec());
         UpdateDifferences differences = new UpdateDifferences(showValues);
         return forecast(dryRun, response.getId())
+                .setPlanToken(dryRun.token(ServiceTokens.update(update.getService())))
                 .setEffect(response.getEffect())
                 .setRevision(response.getRevision())
                 .addAllDifferences(
@@ -81,7 +89,8 @@ final class UpdatePlans {
             case CONTROL -> {
                 DryRun<ControlRolloutResponse> dryRun = forecaster.dryRun(new ControlRollout(request.getControl()));
                 yield planControlAction(dryRun, dryRun.result().response().getServiceId(),
-                        dryRun.result().response().getRevision(), differences);
+                        dryRun.result().response().getRevision(), differences).toBuilder()
+                        .setPlanToken(dryRun.token(ServiceTokens.control(request.getControl()))).build();
             }
             case ROLLBACK -> {
                 RollbackService rollback = new RollbackService(request.getRollback());
@@ -93,14 +102,28 @@ final class UpdatePlans {
                         .setPreviousRelease(
                                 target.flatMap(found -> rollback.previousRelease(dryRun.state(), service, found))
                                         .map(Revision::getNumber).orElse(0L))
+                        .setPlanToken(dryRun.token(ServiceTokens.rollback(request.getRollback())))
                         .setUndoesRollback(response.getUndoesRollback())
                         .addAllWarnings(response.getWarningsList())
                         .build();
             }
+            case RESTART -> planRestart(request.getRestart());
             case CHANGE_NOT_SET ->
                     throw new RejectedException(RejectedException.Kind.INVALID,
-                            "change: specify what to plan: control or rollback");
+                            "change: specify what to plan: control, rollback or restart");
         };
+    }
+
+    private PlanUpdateResponse planRestart(RestartSlotRequest request)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        DryRun<RestartSlotResponse> dryRun = forecaster.dryRun(new RestartSlot(request.getSlot(), ids));
+        RestartSlotResponse response = dryRun.result().response();
+        return PlanUpdateResponse.newBuilder()
+                .setEffect(response.getUnchanged() ? Effect.UNCHANGED : Effect.RESUMED)
+                .setRevision(dryRun.state().service(response.getServiceId()).orElseThrow().getRevision())
+                .setIndex(dryRun.state().index())
+                .setPlanToken(dryRun.token(ServiceTokens.restart(request)))
+                .build();
     }
 
     private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision,

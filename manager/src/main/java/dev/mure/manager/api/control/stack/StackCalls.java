@@ -20,6 +20,7 @@ import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
 import dev.mure.manager.operations.stack.RestrictedDeployment;
 import dev.mure.manager.operations.stack.RollBackStack;
+import dev.mure.manager.operations.token.StackTokens;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.Decision;
@@ -91,14 +92,18 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getDeployStackMethod(), received -> {
             DeployStackRequest request = images.pin(received);
-            return deployment(request, reads.stale());
+            ClusterState state = reads.stale();
+            Map<String, ResolvedImage> resolved = resolveImages(request, state);
+            return StackTokens.deployment(request, resolved).require(request.getPlanToken(),
+                    deployment(request, resolved, state));
         });
         methods.unary(ControlGrpc.getPlanStackMethod(),
                 request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
         methods.unary(ControlGrpc.getCheckHostPathsMethod(),
                 request -> paths.run(request.getChecksList()));
-        methods.write(ControlGrpc.getRollBackStackMethod(), request -> existingData
-                .forRollback(rollback(request, Caller.current()), request.getStack(), stateClock.getAsLong()));
+        methods.write(ControlGrpc.getRollBackStackMethod(), request -> StackTokens.rollback(request.getStack())
+                .require(request.getPlanToken(), existingData.forRollback(rollback(request, Caller.current()),
+                        request.getStack(), stateClock.getAsLong())));
         methods.unary(ControlGrpc.getPlanStackRollbackMethod(), request -> planRollback(request.getRollback()));
         methods.read(ControlGrpc.getListStackDeploymentsMethod(),
                 (request, state) -> new StackViews(state, stateClock.getAsLong()).history(request.getStack()));
@@ -117,28 +122,26 @@ public final class StackCalls implements ControlMethods.MethodGroup {
                 .addAllServices(exported.getStack().getServicesList())).build();
     }
 
-    /**
-     * Resolves the images, and returns the decision for the current caller.
-     *
-     * @param state the state against which a deployer is checked before any registry is queried
-     */
-    private Decision<DeployStackResponse> deployment(DeployStackRequest request, ClusterState state)
+    /** Returns the decision for the current caller. */
+    private Decision<DeployStackResponse> deployment(DeployStackRequest request, Map<String, ResolvedImage> resolved,
+            ClusterState state)
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
         Decision<DeployStackResponse> deployment;
         if (caller.isDeployer()) {
-            RestrictedDeployment restricted =
-                    new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
-            restricted.check(state);
-            deployment = restricted.with(resolveImages(request));
+            deployment = restricted(request, caller).with(resolved);
         } else {
             deployment = BackupPasswordCheck.of(
-                    new DeployStack(request, resolveImages(request), ids, caller.describe()),
+                    new DeployStack(request, resolved, ids, caller.describe()),
                     request.getStack().getSecretsList().stream().map(StackFile::getName).toList(), state, reads, agents,
                     (response, warnings) -> response.toBuilder().addAllWarnings(warnings).build());
         }
         return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, request.getStack()),
                 request.getStack());
+    }
+
+    private RestrictedDeployment restricted(DeployStackRequest request, Caller deployer) {
+        return new RestrictedDeployment(request, deployer.keyDigest(), ids, deployer.describe());
     }
 
     private Decision<RollBackStackResponse> rollback(RollBackStackRequest request, Caller caller) {
@@ -151,8 +154,10 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     private RollBackStackResponse planRollback(RollBackStackRequest request)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         ClusterState state = leaderState();
-        return rollback(request, Caller.current()).decide(state, stateClock.getAsLong()).response().toBuilder()
-                .setIndex(state.index()).build();
+        long now = stateClock.getAsLong();
+        DecisionResult<RollBackStackResponse> dryRun = rollback(request, Caller.current()).decide(state, now);
+        return dryRun.response().toBuilder().setIndex(state.index())
+                .setPlanToken(StackTokens.rollback(request.getStack()).issue(state, dryRun, now)).build();
     }
 
     /** Returns the pending state, once a committed entry has confirmed the leadership. */
@@ -164,9 +169,14 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     /**
      * Validates the structure first, so that an invalid stack name is reported as such and not as an error of each
      * service.
+     *
+     * @param state the state against which a deployer is checked before any registry is queried
      */
-    private Map<String, ResolvedImage> resolveImages(DeployStackRequest request)
+    private Map<String, ResolvedImage> resolveImages(DeployStackRequest request, ClusterState state)
             throws RejectedException, InterruptedException {
+        if (Caller.current().isDeployer()) {
+            restricted(request, Caller.current()).check(state);
+        }
         DeployStack.checkStructure(request.getStack());
         return images.resolve(request);
     }
@@ -182,8 +192,11 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         long now = stateClock.getAsLong();
         DeployStack.checkStructure(request.getStack());
         ClusterState afterPush = AssumedPushes.apply(state, request.getStack(), pushes, now);
-        DeployStackResponse planned = deployment(request, afterPush).decide(afterPush, now).response();
+        Map<String, ResolvedImage> resolved = resolveImages(request, afterPush);
+        DecisionResult<DeployStackResponse> dryRun = deployment(request, resolved, afterPush).decide(afterPush, now);
+        DeployStackResponse planned = dryRun.response();
         return PlanStackResponse.newBuilder()
+                .setPlanToken(StackTokens.deployment(request, resolved).issue(afterPush, dryRun, now))
                 .addAllChanges(planned.getChangesList())
                 .addAllWarnings(planned.getWarningsList())
                 .setIndex(state.index())

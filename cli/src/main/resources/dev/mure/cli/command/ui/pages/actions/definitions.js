@@ -11,19 +11,41 @@ import { planRollback } from './rollback.js';
 /** @typedef {{kind?: Kind, target?: string, targetName?: string, revision?: string, deployment?: string}} Action */
 
 /**
+ * The preview of an action, with the write that does what the preview shows.
+ * @typedef {object} Plan
+ * @property {ComponentChildren} content
+ * @property {boolean} [disabled] true if the action would change nothing
+ * @property {string} [button] replaces the form's label
+ * @property {string[]} [command] replaces the form's command line
+ * @property {(request: v1.RequestIdJson) => Promise<unknown>} run
+ */
+
+/**
  * Content and behaviour of an action's dialog. `value` is the current value of the input field.
  * @typedef {object} ActionForm
  * @property {string} title
- * @property {{label: string, value: string, min?: number}} [field] an integer field if `min` is set
- * @property {(value: string) => string} button the label of the submit button
+ * @property {{label: string, value: string, min?: number, debounceMs?: number}} [field] an integer field if `min` is set
+ * @property {string} button the label of the submit button
  * @property {(value: string) => string[]} command
- * @property {(value: string, signal: AbortSignal) => Promise<{content: ComponentChildren, disabled?: boolean}>} plan
- *   builds the preview; `disabled` if the action would change nothing
- * @property {(value: string, request: v1.RequestIdJson) => Promise<unknown>} run
+ * @property {(value: string, signal: AbortSignal) => Promise<Plan>} plan
  */
 
-/** @param {string} text @returns {ActionForm['plan']} */
-const staticPlan = (text) => async () => ({ content: html`<p>${text}</p>` });
+/** Registries are rate-limited, so an image is looked up only when the user has stopped typing. */
+const LOOKUP_DEBOUNCE_MS = 800;
+
+/**
+ * Returns a write that the leader refuses unless its plan still holds.
+ * @template {v1.Method} M
+ * @param {M} method @param {v1.Request<M>} write @param {{planToken?: string}} plan
+ * @returns {Plan['run']}
+ */
+const asPlanned =
+  (method, write, { planToken }) =>
+  (request) =>
+    call(method, { ...write, request, planToken });
+
+/** @param {string} text @param {Plan['run']} run @returns {ActionForm['plan']} */
+const staticPlan = (text, run) => async () => ({ content: html`<p>${text}</p>`, run });
 
 /** @param {string} text @param {v1.PlanUpdateResponseJson} plan */
 const rolloutPlan = (text, plan) => ({
@@ -35,6 +57,12 @@ const rolloutPlan = (text, plan) => ({
 const describeRollback = (plan) =>
   `Rolls back to revision ${plan.revision}${plan.undoesRollback ? ', which undoes the previous rollback' : ''}.`;
 
+/** @param {v1.ControlRolloutRequestJson} control @param {AbortSignal} signal */
+async function planControl(control, signal) {
+  const plan = await call('PlanRollout', { control, showValues: true }, signal);
+  return { plan, run: asPlanned('ControlRollout', control, plan) };
+}
+
 /**
  * @param {string} button @param {string} verb the `mure rollout` subcommand
  * @param {v1.ControlRolloutRequestJson} control @param {string} [text] by default, the target of a rollback
@@ -44,205 +72,207 @@ const rolloutControl =
   (button, verb, control, text) =>
   ({ target: service, targetName: name = '' }) => ({
     title: `${button} ${name}`,
-    button: () => button,
+    button,
     command: () => ['rollout', verb, name],
     async plan(_, signal) {
-      if (control.pause) return { content: html`<p>${text}</p>` };
-      const plan = await call('PlanRollout', { control: { service, ...control }, showValues: true }, signal);
-      return { ...rolloutPlan(text ?? describeRollback(plan), plan), disabled: false };
+      const { plan, run } = await planControl({ service, ...control }, signal);
+      return { content: control.pause ? html`<p>${text}</p>` : rolloutPlan(text ?? describeRollback(plan), plan).content, run };
     },
-    run: (_, request) => call('ControlRollout', { request, service, ...control }),
   });
 
 /** @param {Action} action @returns {ActionForm} */
 const step = ({ target: service, targetName: name = '' }) => ({
   title: `Advance ${name} by one step`,
   field: { label: 'Slots', value: '1', min: 1 },
-  button: (slots) => `Replace ${Number(slots) || 1} more`,
+  button: 'Step',
   command: (slots) => ['rollout', 'step', name, slots],
-  plan: async (slots, signal) => ({
-    ...rolloutPlan('', await call('PlanRollout', { control: { service, step: { slots: Number(slots) } } }, signal)),
-    disabled: false,
-  }),
-  run: (slots, request) => call('ControlRollout', { request, service, step: { slots: Number(slots) } }),
+  async plan(slots, signal) {
+    const { plan, run } = await planControl({ service, step: { slots: Number(slots) } }, signal);
+    const planned = (plan.waves ?? []).reduce((sum, wave) => sum + (wave.slots?.length ?? 0), plan.slotsLeftOut ?? 0);
+    const replaced = Math.min(Number(slots), planned);
+    return { content: rolloutPlan('', plan).content, button: replaced > 0 ? `Replace ${replaced} more` : undefined, run };
+  },
 });
 
 /** @param {Action} action @returns {ActionForm} */
 function rollBack({ target: service, targetName: name = '', revision }) {
-  /** @type {v1.RollbackServiceRequestJson} */
-  let rollback = { service, toRevision: revision };
+  /** @param {string} [to] */
+  const command = (to) => ['service', 'rollback', ...(to ? ['--to', to] : []), name];
   return {
     title: `Roll back ${name}`,
-    button: () => 'Roll back',
-    command: () => ['service', 'rollback', ...(rollback.toRevision ? ['--to', rollback.toRevision] : []), name],
+    button: 'Roll back',
+    command: () => command(revision),
     async plan(_, signal) {
       const { request, plan, skipsRestart } = await planRollback({ service, toRevision: revision }, (planned) =>
         call('PlanRollout', { rollback: planned, showValues: true }, signal),
       );
-      rollback = request;
       const restart = skipsRestart ? 'The last change was only a restart, so this goes back to the previous release. ' : '';
-      return rolloutPlan(restart + describeRollback(plan), plan);
+      return {
+        ...rolloutPlan(restart + describeRollback(plan), plan),
+        command: command(request.toRevision),
+        run: asPlanned('RollbackService', request, plan),
+      };
     },
-    run: (_, request) => call('RollbackService', { request, ...rollback }),
   };
 }
 
-/** Reads the current spec. The returned `update` builds a request that is rejected after a concurrent change. @param {Action} action */
-async function readService({ target }) {
-  const {
-    id: service,
-    specVersion,
-    spec = {},
-    desiredTasks = 0,
-    scheduleStatus,
-  } = (await call('GetService', { service: target })).service ?? {};
-  /** @param {v1.ServiceSpecJson} changes @param {v1.UpdateServiceRequestJson} [options] @returns {v1.UpdateServiceRequestJson} */
-  const update = (changes, options) => ({ service, specVersion, spec: { ...spec, ...changes }, keepPaused: true, ...options });
-  return { spec, name: spec.name ?? '', desiredTasks, runs: scheduleStatus?.runs ?? [], update };
+/** @param {Action} action @param {AbortSignal} [signal] */
+const readService = async ({ target }, signal) => (await call('GetService', { service: target }, signal)).service ?? {};
+
+/**
+ * Reads the service, and plans a change of its current spec.
+ * @param {Action} action @param {AbortSignal} signal
+ * @param {(spec: v1.ServiceSpecJson) => v1.ServiceSpecJson} change returns the fields to replace
+ * @param {v1.ImageChoiceJson} [imageChoice]
+ */
+async function planUpdate(action, signal, change, imageChoice) {
+  const service = await readService(action, signal);
+  const { id, specVersion, spec = {} } = service;
+  const update = { service: id, specVersion, spec: { ...spec, ...change(spec) }, keepPaused: true, imageChoice };
+  const plan = await call('PlanUpdate', { update }, signal);
+  return { service, plan, run: asPlanned('UpdateService', update, plan) };
 }
 
 /** @param {Action} action @returns {Promise<ActionForm>} */
 async function updateImage(action) {
-  const { spec, name, update } = await readService(action);
-  const current = spec.task?.container?.image ?? '';
-  /** @param {string} image @param {boolean} resolveDigest */
-  const buildRequest = (image, resolveDigest) =>
-    update(
-      { task: { ...spec.task, container: { ...spec.task?.container, image } } },
-      resolveDigest ? { imageChoice: 'IMAGE_CHOICE_LOOK_UP' } : {},
-    );
+  const { name = '', task: current } = (await readService(action)).spec ?? {};
   return {
     title: `Update ${name}`,
-    field: { label: 'Image', value: current },
-    button: () => 'Roll out',
+    field: { label: 'Image', value: current?.container?.image ?? '', debounceMs: LOOKUP_DEBOUNCE_MS },
+    button: 'Roll out',
     command: (image) => ['service', 'update', '--image', image, name],
-    // Registries are rate-limited, so the preview does not look up input that may be half typed. It does look up the current tag,
-    // because only the registry can report that the tag has moved.
-    plan: async (image, signal) => rolloutPlan('', await call('PlanUpdate', { update: buildRequest(image, image === current) }, signal)),
-    run: (image, request) => call('UpdateService', { ...buildRequest(image, true), request }),
+    async plan(image, signal) {
+      /** @param {v1.ServiceSpecJson} spec */
+      const withImage = ({ task }) => ({ task: { ...task, container: { ...task?.container, image } } });
+      const { plan, run } = await planUpdate(action, signal, withImage, 'IMAGE_CHOICE_LOOK_UP');
+      // The plan itself shows the release of a pushed image.
+      const { digest, pushed } = plan.release?.after ?? {};
+      return { ...rolloutPlan(digest && !pushed ? `The tasks will run ${digest.slice(0, 'sha256:'.length + 12)}.` : '', plan), run };
+    },
   };
 }
 
-/** Builds the request of `service update --force`. @param {Awaited<ReturnType<typeof readService>>} service */
-const forcedUpdate = ({ spec, update }) =>
-  update({ task: { ...spec.task, forceUpdate: String(Number(spec.task?.forceUpdate ?? 0) + 1) } }, { imageChoice: 'IMAGE_CHOICE_KEEP' });
+/** Plans `service update --force`. @param {Action} action @param {AbortSignal} signal */
+const planForcedUpdate = (action, signal) =>
+  planUpdate(
+    action,
+    signal,
+    ({ task }) => ({ task: { ...task, forceUpdate: String(Number(task?.forceUpdate ?? 0) + 1) } }),
+    'IMAGE_CHOICE_KEEP',
+  );
 
-/** @param {Action} action @returns {Promise<ActionForm>} */
-async function runNow(action) {
-  const service = await readService(action);
-  const { name, spec, runs } = service;
-  const isRunning = runs.some((run) => run.state === 'RUNNING');
-  const isScaledToZero = spec.replicatedJob?.totalCompletions === 0;
-  const text = isRunning
-    ? 'The run in progress is stopped, and the job starts over.'
-    : 'The job runs once now. Its schedule does not change.';
-  return {
-    title: `Run ${name} now`,
-    button: () => 'Run now',
-    command: () => ['service', 'update', '--force', name],
-    plan: async () => ({
+/** @param {Action} action @returns {ActionForm} */
+const runNow = (action) => ({
+  title: `Run ${action.targetName} now`,
+  button: 'Run now',
+  command: () => ['service', 'update', '--force', action.targetName ?? ''],
+  async plan(_, signal) {
+    const { service, run } = await planForcedUpdate(action, signal);
+    const isScaledToZero = service.spec?.replicatedJob?.totalCompletions === 0;
+    const text = service.scheduleStatus?.runs?.some(({ state }) => state === 'RUNNING')
+      ? 'The run in progress is stopped, and the job starts over.'
+      : 'The job runs once now. Its schedule does not change.';
+    return {
       content: html`<p>${isScaledToZero ? 'The job is scaled to 0, so it would run nothing.' : text}</p>`,
       disabled: isScaledToZero,
-    }),
-    run: (_, request) => call('UpdateService', { ...forcedUpdate(service), request }),
-  };
-}
+      run,
+    };
+  },
+});
 
-/** @param {Action} action @returns {Promise<ActionForm>} */
-async function restart(action) {
-  const service = await readService(action);
-  const { name } = service;
-  const forced = forcedUpdate(service);
-  return {
-    title: `Restart ${name}`,
-    button: () => 'Restart',
-    command: () => ['service', 'restart', name],
-    plan: async (_, signal) =>
-      rolloutPlan('Each task is replaced by an identical one.', await call('PlanUpdate', { update: forced }, signal)),
-    run: (_, request) => call('UpdateService', { ...forced, request }),
-  };
-}
+/** @param {Action} action @returns {ActionForm} */
+const restart = (action) => ({
+  title: `Restart ${action.targetName}`,
+  button: 'Restart',
+  command: () => ['service', 'restart', action.targetName ?? ''],
+  async plan(_, signal) {
+    const { plan, run } = await planForcedUpdate(action, signal);
+    return { ...rolloutPlan('Each task is replaced by an identical one.', plan), run };
+  },
+});
 
 /** @param {Action} action @returns {Promise<ActionForm>} */
 async function scale(action) {
-  const { name, desiredTasks, update } = await readService(action);
-  /** @param {string} replicas */
-  const buildRequest = (replicas) => update({ replicated: { replicas: Number(replicas) } });
+  const { spec, desiredTasks: initial = 0 } = await readService(action);
   return {
-    title: `Scale ${name}`,
-    field: { label: 'Tasks', value: String(desiredTasks), min: 0 },
-    button(replicas) {
-      const delta = Number(replicas || desiredTasks) - desiredTasks;
-      return delta > 0 ? `Start ${delta} more` : delta < 0 ? `Stop ${-delta}` : 'Scale';
+    title: `Scale ${spec?.name}`,
+    field: { label: 'Tasks', value: String(initial), min: 0 },
+    button: 'Scale',
+    command: (value) => ['service', 'scale', `${spec?.name}=${value}`],
+    async plan(value, signal) {
+      const replicas = Number(value);
+      const { service, plan, run } = await planUpdate(action, signal, () => ({ replicated: { replicas } }));
+      const { desiredTasks = 0 } = service;
+      const delta = replicas - desiredTasks;
+      const text = `The service has ${pluralize(desiredTasks, 'task')}${delta === 0 ? '' : `, and will have ${replicas || 'none'}`}.`;
+      return { ...rolloutPlan(text, plan), button: delta > 0 ? `Start ${delta} more` : delta < 0 ? `Stop ${-delta}` : undefined, run };
     },
-    command: (replicas) => ['service', 'scale', `${name}=${replicas}`],
-    async plan(replicas, signal) {
-      const text = `The service has ${pluralize(desiredTasks, 'task')}${Number(replicas) === desiredTasks ? '' : `, and will have ${Number(replicas) || 'none'}`}.`;
-      return rolloutPlan(text, await call('PlanUpdate', { update: buildRequest(replicas) }, signal));
-    },
-    run: (replicas, request) => call('UpdateService', { ...buildRequest(replicas), request }),
   };
 }
 
 /** @param {Action} action @returns {ActionForm} */
 const drain = ({ target: node, targetName: name = '' }) => ({
   title: `Drain ${name}`,
-  button: () => 'Drain',
+  button: 'Drain',
   command: () => ['node', 'update', '--availability', 'drain', name],
   async plan(_, signal) {
     const plan = await call('PlanNodeUpdate', { update: { node, availability: 'DRAIN' } }, signal);
-    return { content: html`<${DrainPlan} plan=${plan} />` };
+    return { content: html`<${DrainPlan} plan=${plan} />`, run: (request) => call('UpdateNode', { request, node, availability: 'DRAIN' }) };
   },
-  run: (_, request) => call('UpdateNode', { request, node, availability: 'DRAIN' }),
 });
 
 /** @param {Action} action @returns {ActionForm} */
 const activate = ({ target: node, targetName: name = '' }) => ({
   title: `Activate ${name}`,
-  button: () => 'Activate',
+  button: 'Activate',
   command: () => ['node', 'update', '--availability', 'active', name],
-  plan: staticPlan('The node accepts new tasks, including those waiting for it. Tasks on other nodes are not moved.'),
-  run: (_, request) => call('UpdateNode', { request, node, availability: 'ACTIVE' }),
+  plan: staticPlan('The node accepts new tasks, including those waiting for it. Tasks on other nodes are not moved.', (request) =>
+    call('UpdateNode', { request, node, availability: 'ACTIVE' }),
+  ),
 });
 
 /** @param {Action} action @returns {ActionForm} */
 const removeNode = ({ target: node, targetName: name = '' }) => ({
   title: `Remove ${name} permanently`,
-  button: () => 'Remove permanently',
+  button: 'Remove permanently',
   command: () => ['node', 'rm', name],
   plan: staticPlan(
     "The node is deleted and cannot rejoin. Tasks with data on it wait until you restore or release their volumes. This can't be undone.",
+    (request) => call('RemoveNode', { request, node }),
   ),
-  run: (_, request) => call('RemoveNode', { request, node }),
 });
 
 /** @param {Action} action @returns {ActionForm} */
 const releaseVolume = ({ target: name = '' }) => ({
   title: `Continue without the data of ${name}`,
-  button: () => 'Start without the data',
+  button: 'Start without the data',
   command: () => ['volume', 'release', name],
-  plan: staticPlan("Waiting tasks start on another node, with an empty volume or that node's existing one. The data is not moved."),
-  run: (_, request) => call('ReleaseVolume', { request, name }),
+  plan: staticPlan(
+    "Waiting tasks start on another node, with an empty volume or that node's existing one. The data is not moved.",
+    (request) => call('ReleaseVolume', { request, name }),
+  ),
 });
 
 /** @param {Action} action @returns {ActionForm} */
 const backUpNow = ({ target: volume = '' }) => ({
   title: `Back up ${volume}`,
-  button: () => 'Back up now',
+  button: 'Back up now',
   command: () => ['volume', 'backup', volume],
   async plan(_, signal) {
     const policy = (await call('ListVolumes', { names: [volume] }, signal)).volumes?.[0]?.backups?.policy;
     const destinations = policy?.destinations?.map(({ s3 }) => s3 ?? 'a node of the cluster').join(' and ') ?? 'a node of the cluster';
     const pauses = !policy || parseDuration(policy.maxPause) > 0;
-    return { content: html`<p>Saves a snapshot to ${destinations}.${pauses && ' Tasks that use the volume are paused briefly.'}</p>` };
+    return {
+      content: html`<p>Saves a snapshot to ${destinations}.${pauses && ' Tasks that use the volume are paused briefly.'}</p>`,
+      run: (request) => call('BackUpVolume', { request, volume }),
+    };
   },
-  run: (_, request) => call('BackUpVolume', { request, volume }),
 });
 
 /** @param {Action} action @returns {ActionForm} */
 const rollBackStack = ({ target: stack = '', deployment: toDeployment }) => ({
   title: `Roll back ${stack}`,
-  button: () => 'Roll back',
+  button: 'Roll back',
   command: () => ['stack', 'rollback', ...(toDeployment ? ['--to', toDeployment] : []), stack],
   async plan(_, signal) {
     /** @type {v1.RollBackStackResponseJson} */
@@ -251,7 +281,8 @@ const rollBackStack = ({ target: stack = '', deployment: toDeployment }) => ({
       if (toDeployment || toCallError(cause).code !== 'unimplemented') throw cause;
       return {};
     });
-    if (plan.unchanged) return { content: html`<p>Nothing would change.</p>`, disabled: true };
+    const run = asPlanned('RollBackStack', { stack, toDeployment }, plan);
+    if (plan.unchanged) return { content: html`<p>Nothing would change.</p>`, disabled: true, run };
     const goal = plan.toDeployment ? `Returns to deployment ${plan.toDeployment}` : 'Rolls back the last deployment';
     return {
       content: html`
@@ -259,9 +290,9 @@ const rollBackStack = ({ target: stack = '', deployment: toDeployment }) => ({
         <ul>${plan.targets?.map((target) => html`<li>${target}</li>`)}</ul>
         ${plan.warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}
         ${plan.jobs && html`<p>Jobs that have run since, and are not undone: ${plan.jobs.join(', ')}.</p>`}`,
+      run,
     };
   },
-  run: (_, request) => call('RollBackStack', { request, stack, toDeployment }),
 });
 
 /** @type {Partial<Record<Kind, {label: string, create: (action: Action) => ActionForm | Promise<ActionForm>}>>} */

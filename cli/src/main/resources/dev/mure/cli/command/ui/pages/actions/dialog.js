@@ -1,74 +1,109 @@
 // The confirmation dialog, which previews an action before running it.
-/** @import { Action, ActionForm } from './definitions.js' */
-/** @import { ComponentChildren } from 'preact' */
+/** @import * as v1 from 'mure/v1' */
+/** @import { Action, ActionForm, Plan } from './definitions.js' */
 import { call, STALE, toCallError } from '../cluster/api.js';
 import { AppContext, useQuery } from '../cluster/hooks.js';
 import { formatCommand } from '../format.js';
-import { html, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../preact.js';
+import { html, useContext, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
 import { ACTIONS } from './definitions.js';
 
 const DEBOUNCE_MS = 250;
+/** How long the plan that follows a refusal is shown before it can be submitted, so that a double click does not approve it. */
+const REVIEW_MS = 1000;
+/** The errors after which the write has certainly not been applied, and its plan may be outdated. */
+const REFUSALS = ['aborted', 'failed_precondition', 'invalid_argument', 'not_found'];
+
+/** Requests identify their target by its id, but users know its name. @param {unknown} cause @param {Action} action */
+function describeError(cause, { target, targetName }) {
+  const { message } = toCallError(cause);
+  return target && targetName ? message.replaceAll(target, () => targetName) : message;
+}
+
+/** @typedef {Partial<Plan> & {error?: string, request?: v1.RequestIdJson}} LoadedPlan */
 
 /**
- * Loads the plan for a value. The previous plan stays visible meanwhile, to avoid layout shifts.
- * @param {ActionForm} form @param {string} value
+ * Each plan has its own request id, so resubmitting it after a lost response runs the action only once.
+ * @param {Action} action @param {ActionForm} form @param {string} value @param {AbortSignal} signal
+ * @returns {Promise<LoadedPlan>}
  */
-function usePlan(form, value) {
-  const [plan, setPlan] = useState(/** @type {{forValue?: string, content?: ComponentChildren, disabled?: boolean}} */ ({}));
+async function loadPlan(action, form, value, signal) {
+  const min = form.field?.min;
+  if (min !== undefined && !(/^\d{1,6}$/.test(value) && Number(value) >= min)) {
+    return { content: html`<p class="muted">Enter a whole number, ${min} or greater.</p>` };
+  }
+  try {
+    const [plan, { index }] = await Promise.all([form.plan(value, signal), call('GetCluster', STALE, signal)]);
+    return { ...plan, request: { id: crypto.randomUUID(), firstIndex: index } };
+  } catch (cause) {
+    // The service has changed between the read of its spec and the plan.
+    if (toCallError(cause).code === 'aborted') return loadPlan(action, form, value, signal);
+    const error = describeError(cause, action);
+    return { content: html`<p class="problem broken">${error}</p>`, error };
+  }
+}
+
+/**
+ * Loads the plan for a value, and again after each refusal. While the user types, the previous plan stays visible to avoid
+ * layout shifts. A refused plan disappears at once.
+ * @param {Action} action @param {ActionForm} form @param {string} value @param {number} refusals
+ */
+function usePlan(action, form, value, refusals) {
+  const [loaded, setLoaded] = useState(/** @type {{plan?: LoadedPlan, value?: string, refusals: number}} */ ({ refusals }));
+  const [reviewed, setReviewed] = useState(refusals);
+  const shown = loaded.refusals === refusals ? loaded.plan : undefined;
   useEffect(() => {
     const controller = new AbortController();
-    const min = form.field?.min;
-    async function loadPlan() {
-      if (min !== undefined && !(/^\d{1,6}$/.test(value) && Number(value) >= min)) {
-        return { content: html`<p class="muted">Enter a whole number, ${min} or greater.</p>`, disabled: true };
-      }
-      return form
-        .plan(value, controller.signal)
-        .catch((cause) => ({ content: html`<p class="problem broken">${toCallError(cause).message}</p>`, disabled: true }));
-    }
     const timer = setTimeout(
       async () => {
-        const loaded = await loadPlan();
-        if (!controller.signal.aborted) setPlan({ forValue: value, ...loaded });
+        const plan = await loadPlan(action, form, value, controller.signal);
+        if (!controller.signal.aborted) setLoaded({ plan, value, refusals });
       },
-      plan.content ? DEBOUNCE_MS : 0,
+      shown ? (form.field?.debounceMs ?? DEBOUNCE_MS) : 0,
     );
     return () => {
       clearTimeout(timer);
       controller.abort();
     };
-  }, [form, value]);
-  return plan;
+  }, [form, value, refusals]);
+  useEffect(() => {
+    const timer = setTimeout(() => setReviewed(loaded.refusals), REVIEW_MS);
+    return () => clearTimeout(timer);
+  }, [loaded.refusals]);
+  return { shown, current: loaded.value === value ? shown : undefined, isReviewed: reviewed === refusals };
 }
 
-/** @param {{form: ActionForm, index?: string, close: () => void, onDone: () => void, reload: () => void}} props */
-function Form({ form, index, close, onDone, reload }) {
+/** A key that is held down would submit a plan as soon as it appears. @param {KeyboardEvent} event */
+const ignoreHeldEnter = (event) => event.key === 'Enter' && event.repeat && event.preventDefault();
+
+/** @param {{action: Action, form: ActionForm, close: () => void, onDone: () => void}} props */
+function Form({ action, form, close, onDone }) {
   const { flags, outage } = useContext(AppContext);
   const [input, setInput] = useState(form.field?.value ?? '');
-  const [submission, setSubmission] = useState(/** @type {{busy?: boolean, error?: string}} */ ({}));
+  const [submission, setSubmission] = useState(/** @type {{refusals: number, busy?: boolean, error?: string}} */ ({ refusals: 0 }));
+  const { refusals } = submission;
   const value = input.trim();
-  const plan = usePlan(form, value);
-  // Resubmitting after a lost response reuses the request id, so the action runs only once.
-  const request = useMemo(() => ({ id: crypto.randomUUID(), firstIndex: index }), [form, value]);
+  const { shown, current, isReviewed } = usePlan(action, form, value, refusals);
   const formRef = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => /** @type {HTMLElement | undefined} */ (formRef.current?.querySelector('input, .quiet'))?.focus(), []);
-  const ready = plan.forValue === value && !plan.disabled && !submission.busy && !outage;
+  const ready = current?.run && !current.disabled && isReviewed && !submission.busy && !outage;
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
     if (!ready) return;
-    setSubmission({ busy: true });
+    setSubmission({ refusals, busy: true });
     try {
-      await form.run(value, request);
+      await current.run?.(current.request ?? {});
       onDone();
     } catch (cause) {
-      const { code, message } = toCallError(cause);
-      if (code === 'aborted') reload();
-      setSubmission({ error: code === 'aborted' ? 'Modified concurrently. Nothing was applied: review the plan again.' : message });
+      const { code } = toCallError(cause);
+      setSubmission({
+        refusals: REFUSALS.includes(code) ? refusals + 1 : refusals,
+        error: code === 'aborted' ? 'Modified concurrently. Nothing was applied: review the new plan.' : describeError(cause, action),
+      });
     }
   }
   return html`
-    <form ref=${formRef} onSubmit=${submit}>
+    <form ref=${formRef} onSubmit=${submit} onKeyDown=${ignoreHeldEnter}>
       <div class="body">
         <h2 id="dialog-title">${form.title}</h2>
         ${
@@ -79,13 +114,13 @@ function Form({ form, index, close, onDone, reload }) {
                 onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setInput(event.target.value)} />
             </label>`
         }
-        <div class="plan" aria-live="polite" aria-busy=${plan.forValue !== value}>${plan.content ?? html`<p class="muted">Loading the plan …</p>`}</div>
-        ${submission.error && html`<p class="problem broken" role="alert">${submission.error}</p>`}
+        <div class="plan" aria-live="polite" aria-busy=${!current}>${shown?.content ?? html`<p class="muted">Loading the plan …</p>`}</div>
+        ${submission.error && submission.error !== shown?.error && html`<p class="problem broken" role="alert">${submission.error}</p>`}
       </div>
       <div class="foot">
-        <code>${formatCommand(['mure', ...flags, ...form.command(value)])}</code>
+        <code>${formatCommand(['mure', ...flags, ...(current?.command ?? form.command(value))])}</code>
         <button type="button" class="quiet" onClick=${close}>Cancel</button>
-        <button class="main" disabled=${!ready}>${form.button(value)}</button>
+        <button class="main" disabled=${!ready}>${current?.button ?? form.button}</button>
       </div>
     </form>`;
 }
@@ -93,9 +128,8 @@ function Form({ form, index, close, onDone, reload }) {
 /** @param {{action: Action, onClose: () => void}} props */
 export function ActionDialog({ action, onClose }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
-  const [reloads, setReloads] = useState(0);
   const definition = ACTIONS[action.kind ?? 'KIND_UNSPECIFIED'];
-  const { data, error } = useQuery(() => Promise.all([definition?.create(action), call('GetCluster', STALE)]), [reloads]);
+  const { data, error } = useQuery(async () => definition?.create(action), []);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   // On close, the browser returns the focus to the button.
   const close = () => dialog.current?.close();
@@ -108,9 +142,9 @@ export function ActionDialog({ action, onClose }) {
     <dialog ref=${dialog} aria-labelledby="dialog-title" onclose=${onClose}>
       ${
         data
-          ? html`<${Form} form=${data[0]} index=${data[1].index} close=${close} onDone=${onDone} reload=${() => setReloads(reloads + 1)} />`
+          ? html`<${Form} action=${action} form=${data} close=${close} onDone=${onDone} />`
           : html`
-            <div class="body"><h2 id="dialog-title">${definition?.label}</h2><p class="muted">${error?.message ?? 'Loading the plan …'}</p></div>
+            <div class="body"><h2 id="dialog-title">${definition?.label}</h2><p class="muted">${error ? describeError(error, action) : 'Loading the plan …'}</p></div>
             <div class="foot"><button class="quiet" onClick=${close}>Cancel</button></div>`
       }
     </dialog>`;

@@ -19,8 +19,9 @@ const takesToken = (method) => new RegExp(`^message ${method}Request \\{\\n(  .*
 /**
  * Plans an action against a fake manager.
  * @param {string} kind @param {string} value @param {object} planResponse
+ * @param {string[]} unknownFields the fields that the manager is too old for
  */
-async function plan(kind, value, planResponse) {
+async function plan(kind, value, planResponse, unknownFields = []) {
   /** @type {{method: string, body: Record<string, unknown>}[]} */
   const calls = [];
   const service = { id: 'id1', specVersion: '7', desiredTasks: 2, spec: { name: 'web' } };
@@ -29,6 +30,7 @@ async function plan(kind, value, planResponse) {
     /** @param {string} path @param {{body: string}} init */
     async fetch(path, { body }) {
       const method = path.split('/').at(-1) ?? '';
+      if (unknownFields.some((field) => body.includes(`"${field}"`))) return Response.json({ code: 'invalid_argument' }, { status: 400 });
       calls.push({ method, body: JSON.parse(body) });
       return Response.json(method.startsWith('Plan') ? planResponse : { service });
     },
@@ -52,10 +54,12 @@ for (const kind of Object.keys(ACTIONS)) {
   });
 }
 
-test('sends no token to a cluster that issues none, because an older manager rejects the field', async () => {
-  const { calls, run } = await plan('ROLL_BACK', '', {});
-  await run({});
-  assert.deepEqual(calls.at(-1), { method: 'RollbackService', body: { service: 'id1', request: {} } });
+test('every action works with an older manager, which issues no token and rejects unknown fields', async () => {
+  for (const kind of Object.keys(ACTIONS)) {
+    const { calls, run } = await plan(kind, '3', {}, ['planToken', 'showValues']);
+    await run({ id: 'request' });
+    assert.deepEqual(calls.at(-1)?.body.request, { id: 'request' }, kind);
+  }
 });
 
 test('plans the very update that it sends, with the lookup of a new image', async () => {

@@ -114,7 +114,6 @@ class PlanTokenIT {
 
         driver.assertShows(dialog, REFUSAL, "Rolls back to revision 2, which undoes the previous rollback");
         assertThat(image("s")).isEqualTo("app:1");
-        browser.screenshot(Path.of("target", "seen", "refused.png"));
 
         mure("service rm s");
         submit.click();

@@ -55,6 +55,8 @@ export async function call(method, request, signal) {
   try {
     return await send();
   } catch (error) {
+    // During an upgrade, an older manager rejects this field. It shows the values unasked.
+    if (toCallError(error).code === 'invalid_argument' && 'showValues' in request) return send({ showValues: undefined });
     if (toCallError(error).code !== 'resource_exhausted' || !method.startsWith('List') || 'pageSize' in request) throw error;
   }
   let { nextPageToken, ...all } = await send({ pageSize: MAX_PAGE_SIZE });

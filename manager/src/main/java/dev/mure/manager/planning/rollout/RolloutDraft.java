@@ -149,6 +149,11 @@ final class RolloutDraft {
                 .clearOrder().clearOrderReason();
     }
 
+    /** Requeues the slots that have been given a lane. Omitted slots stay finished. */
+    void requeueStarted() {
+        slots.keySet().stream().filter(this::started).toList().forEach(this::requeue);
+    }
+
     /**
      * Marks the slot as settled, because its new task is healthy or has been given up on. The monitoring period
      * restarts from this time.

@@ -175,6 +175,7 @@ final class RolloutRound {
     private void advanceStartedSlots(ShareStages shares) {
         shares.requeueLostSlots();
         shares.followScaling();
+        new SlotStages(round).followScaling();
         shares.enforceStartFirst();
         swaps.advance(shares, probation);
         for (SlotTransition transition : SlotTransition.waitingForNode(round.state(), round.service(),

@@ -91,10 +91,11 @@ final class ShareStages implements Stages {
     }
 
     /**
-     * Keeps the current stage across scaling. Without replicas the rollout pauses, because it would otherwise complete.
-     * A rollout that is paused at the stage continues if it has too few new tasks, and so reaches the same stage again.
+     * Without replicas the rollout pauses, because it would otherwise complete. A rollout that is paused at the stage
+     * continues if it has too few new tasks, and so reaches the same stage again.
      */
-    void followScaling() {
+    @Override
+    public void followScaling() {
         Rollout.Builder rollout = round.progress().rollout();
         if (!remain() || !round.service().hasReplicated()) {
             return;

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
@@ -12,6 +13,45 @@ import java.util.OptionalLong;
  * one has been monitored for the monitor time. Share stages limit the slots too, but {@link ShareStages} ends them.
  */
 record SlotStages(RoundContext round) implements Stages {
+
+    /**
+     * Acts once no updated slot is left. Without replicas the rollout pauses, because it would otherwise complete. It
+     * continues when the service is large enough for its stage, and so reaches that stage again.
+     */
+    @Override
+    public void followScaling() {
+        Rollout.Builder rollout = round.progress().rollout();
+        if (!RolloutStates.isUnfinishedUpdate(rollout) || !RolloutStates.remainingShares(rollout).isEmpty()
+                || hasUpdatedSlot()) {
+            return;
+        }
+        if (round.progress().isAdvancing() && round.service().hasReplicated()
+                && round.service().getReplicated().getReplicas() == 0) {
+            policyStageFor(rollout.getSlotsTotal()).ifPresent(stage -> RolloutTransitions.pause(rollout, stage.cause(),
+                    describeLackOfReplicas(stage.cause()), StateTime.wallTime(round.state(), round.nowMillis())));
+        }
+        if (!RolloutStates.isPausedAtStage(rollout)) {
+            return;
+        }
+        round.progress().requeueStarted();
+        if (policyStageFor(round.active().total()).isPresent()) {
+            RolloutStart.resume(rollout, round.policy(), round.nowMillis()).setSlotsTotal(round.active().total());
+        } else {
+            RolloutTransitions.pause(rollout, rollout.getPauseCause(), describeLackOfReplicas(rollout.getPauseCause()),
+                    RolloutStates.pausedAt(rollout.buildPartial()).orElseThrow());
+        }
+    }
+
+    private boolean hasUpdatedSlot() {
+        return !round.active().finished().isEmpty() || round.transitions().stream()
+                .anyMatch(transition -> !transition.isDirty() || round.progress().started(transition.number()));
+    }
+
+    /** Returns the next stage of the policy at which a service with that many slots would wait. */
+    private Optional<Stage> policyStageFor(int slots) {
+        return Stage.upcoming(round.progress().rollout(), round.policy().config(), slots).stream()
+                .filter(stage -> stage.cause() != PauseCause.PAUSE_CAUSE_STEP && stage.holdsUp(slots)).findFirst();
+    }
 
     @Override
     public boolean isReached() {
@@ -65,6 +105,11 @@ record SlotStages(RoundContext round) implements Stages {
 
     private Optional<Stage> nextStage() {
         return round.progress().nextStage(round.policy());
+    }
+
+    private static String describeLackOfReplicas(PauseCause cause) {
+        return "with too few replicas for its " + (cause == PauseCause.PAUSE_CAUSE_CANARY ? "canary" : "stage")
+                + ": add some to continue, or promote or abort it";
     }
 
     private static String pauseMessage(PauseCause cause, int started, int total) {

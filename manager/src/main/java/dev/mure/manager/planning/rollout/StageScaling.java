@@ -68,6 +68,15 @@ public final class StageScaling {
         return kept;
     }
 
+    /** True if an update waits at a stage by number of slots, but scaling has left it no new task to check. */
+    public static boolean hasLostStage(ClusterState state, Rollout rollout) {
+        return RolloutStates.isPausedAtStage(rollout) && RolloutStates.isUnfinishedUpdate(rollout)
+                && RolloutStates.remainingShares(rollout).isEmpty()
+                && rollout.getSlotsList().stream().noneMatch(slot -> slot.getStartedClockMillis() > 0)
+                && state.tasksOfService(rollout.getServiceId()).stream()
+                        .noneMatch(task -> TaskStates.isDesired(task) && task.getRevision() == rollout.getToRevision());
+    }
+
     /** Returns the stage of the service's policy at which its update waits, or will wait, with the new replica count. */
     private static Optional<Stage> nextStage(ClusterState state, Service service) {
         Optional<Rollout> update = state.rollout(service.getId())

@@ -5,6 +5,9 @@ import java.util.OptionalLong;
 /** The planned pauses of one kind in a rollout: by number of slots, or by share of requests. */
 interface Stages {
 
+    /** Keeps the current stage across scaling, by pausing the rollout or by letting it reach the stage again. */
+    void followScaling();
+
     /** True if the rollout has reached its next stage of this kind. */
     boolean isReached();
 

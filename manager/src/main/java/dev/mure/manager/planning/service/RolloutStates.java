@@ -38,7 +38,12 @@ public final class RolloutStates {
      * or a failure has paused the rollout.
      */
     public static boolean isMonitored(Rollout rollout) {
-        return isInProgress(rollout) || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+        return isInProgress(rollout) || isPausedAtStage(rollout);
+    }
+
+    /** True if the rollout waits at its canary or at another stage of its policy. */
+    public static boolean isPausedAtStage(RolloutOrBuilder rollout) {
+        return rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                 || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
     }
 

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.progress.RolloutTimelines;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.v1.CourseSlot;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutView;
 import dev.mure.v1.Route;
@@ -163,6 +166,58 @@ class ShareStagesTest {
                 .update("v2").settleFor(10_000);
 
         assertThat(status(web.scale(replicas).settleFor(10_000))).isEqualTo(oldTasks + " old, " + newTasks + " new");
+    }
+
+    private static Scenario withCanary(UnaryOperator<UpdateConfig.Builder> policy) {
+        return Scenario.nodes(3).create("v1", 4).domain().settleFor(5_000)
+                .updatePolicy(update -> policy.apply(update.setCanary(Share.newBuilder().setCount(1))))
+                .update("v2").settleFor(10_000);
+    }
+
+    private static Explanation explain(Scenario web) {
+        return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).of(web.service()).getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 4", "1, 4", "0, 2"})
+    void theCanaryReturnsWhenTheServiceHasRoomForItAgain(int fewer, int replicas) {
+        Scenario web = withCanary(update -> update).scale(fewer).settleFor(60_000);
+        assertThat(web.update()).startsWith("paused: update paused with too few replicas for its canary");
+        assertThat(explain(web).getSummary()).startsWith("canary: no task runs the new revision");
+        assertThat(explain(web).getCommand()).isEqualTo("mure service scale web=4");
+        assertThat(explain(web).hasAction()).isFalse();
+
+        web.scale(replicas).settleFor(20_000);
+
+        assertThat(status(web)).isEqualTo((replicas - 1) + " old, 1 new");
+        assertThat(web.update()).startsWith("paused: update paused after its canary of 1 of " + replicas + " tasks");
+        assertThat(explain(web).getCommand()).isEqualTo("mure rollout promote web");
+    }
+
+    @Test
+    void aScaleToZeroDoesNotCutACanarysWaitShort() {
+        Scenario web = withCanary(ShareStagesTest::waiting).scale(0).settleFor(3_600_000).scale(4).settleFor(20_000);
+
+        assertThat(status(web)).isEqualTo("3 old, 1 new");
+        assertThat(status(web.settleFor(120_000))).isEqualTo("0 old, 4 new");
+    }
+
+    @Test
+    void aLaterStageReturnsToo() {
+        Scenario web = withCanary(update -> update.addPauseAfter(Share.newBuilder().setCount(2))).resume()
+                .settleFor(20_000).scale(0).settleFor(20_000).scale(4).settleFor(30_000);
+
+        assertThat(status(web)).isEqualTo("2 old, 2 new");
+        assertThat(web.update()).startsWith("paused: update paused after a stage of 2 of 4 tasks");
+    }
+
+    @Test
+    void aCanaryThatAUserHasPausedWaitsForThatUser() {
+        Scenario web = withCanary(update -> update);
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now()));
+
+        assertThat(status(web.scale(0).settleFor(20_000).scale(4).settleFor(20_000))).isEqualTo("4 old, 0 new");
+        assertThat(status(web.resume().settleFor(20_000))).isEqualTo("3 old, 1 new");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain.services;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.GoDuration;
@@ -31,6 +32,10 @@ public final class PauseText {
     public String describe(Rollout rollout) {
         if (rollout.getCanaryUntilClockMillis() > nowMillis) {
             return describeCanary(rollout);
+        }
+        if (StageScaling.hasLostStage(state, rollout)) {
+            return (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY ? "canary" : "stage")
+                    + ": no task runs the new revision: add replicas to continue, or promote to finish";
         }
         return switch (rollout.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS -> describeFailedPause(rollout) + ": " + advice(rollout);

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;
@@ -80,7 +81,7 @@ record RolloutCauses(ClusterState state, long nowMillis) {
                     () -> new FailureAdvice(state).adviseOnFailedUpdate(service, rollout))
                     .setLastOutput(rollout.getFailure().getLastOutputList());
         }
-        return new Cause(problem, Urgency.URGENCY_WAITS, text.describe(rollout), () -> adviseOnPause(problem, service));
+        return new Cause(problem, Urgency.URGENCY_WAITS, text.describe(rollout), () -> adviseOnPause(problem, service, rollout));
     }
 
     private static ProblemKind classifyPause(PauseCause cause) {
@@ -94,17 +95,24 @@ record RolloutCauses(ClusterState state, long nowMillis) {
         };
     }
 
-    private static Advice adviseOnPause(ProblemKind problem, Service service) {
+    private Advice adviseOnPause(ProblemKind problem, Service service, Rollout rollout) {
         String name = service.getName();
+        String abort = "; 'mure rollout abort " + name + "' rolls back";
+        if (StageScaling.hasLostStage(state, rollout)) {
+            return service.hasReplicated()
+                    ? new Advice("scale the service up" + abort,
+                            "mure service scale " + name + "=" + rollout.getSlotsTotal())
+                    : new Advice("promote to update the remaining tasks" + abort, "mure rollout promote " + name);
+        }
         if (problem != ProblemKind.CANARY_WAITS) {
-            return new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
+            return new Advice("resume" + abort, "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, service);
         }
         if (service.hasReplicated() && service.getReplicated().getReplicas() == 0) {
-            return new Advice("scale the service up; 'mure rollout abort " + name + "' rolls back",
+            return new Advice("scale the service up" + abort,
                     "mure service scale " + name + "=1");
         }
-        return new Advice("check the new tasks, then promote; 'mure rollout abort " + name + "' rolls back",
+        return new Advice("check the new tasks, then promote" + abort,
                 "mure rollout promote " + name).withAction(Action.Kind.PROMOTE, service);
     }
 

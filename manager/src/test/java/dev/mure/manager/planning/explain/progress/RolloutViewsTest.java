@@ -277,15 +277,18 @@ class RolloutViewsTest {
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_NO_PROGRESS, rollout -> rollout.setFailure(failure)))
                 .isEqualTo("paused: no slot became healthy within the progress deadline of 10m0s (last: web.2 failed on"
                         + " node alpha: task: non-zero exit (1)): update to a fixed image, resume or roll back");
+        SlotProgress done = SlotProgress.newBuilder().setSlot(1).setStartedClockMillis(1).setSettledClockMillis(1)
+                .setGood(true).build();
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_REQUEST, rollout -> rollout))
                 .isEqualTo("paused by request: resume to continue");
-        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.addSlots(done)))
                 .isEqualTo("canary: the first slots are done: promote or resume to continue");
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
+                .isEqualTo("canary: no task runs the new revision: add replicas to continue, or promote to finish");
         assertThat(
                 pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
                 .isEqualTo("canary, promoted if all its tasks stay healthy: 8s left");
-        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STAGE,
-                rollout -> rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setGood(true))))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STAGE, rollout -> rollout.addSlots(done)))
                 .isEqualTo("stage: 1 slots are done: resume to continue to the next stage, or promote to finish");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STEP, rollout -> rollout))
                 .isEqualTo("step: the requested slots are done: step again or resume to continue");

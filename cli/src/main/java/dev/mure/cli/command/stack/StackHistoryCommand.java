@@ -26,7 +26,7 @@ final class StackHistoryCommand implements Command {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] STACK",
                 "List the last ten deployments of a stack, newest first.", "",
                 "OUTCOME is in progress, completed, superseded (by the next, before it ended), failed (rolled back"
-                        + " because one of its services failed or was aborted) or rolled back (by 'stack rollback'). It also marks the current deployment, the"
+                        + " because one of its services failed) or rolled back (on request). It also marks the current deployment, the"
                         + " services that a rollback kept because they had upgraded on their data, and a"
                         + " release that failed nearly all requests. 'stack rollback --to' returns to a deployment"
                         + " that has completed. IMAGES and CAUSE appear for deployments that have not."),

@@ -4,6 +4,7 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.quota.StateQuota;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -208,7 +209,7 @@ public final class StateMetrics {
         for (NamedObject stack : state.objects(NamedObject.KindCase.STACK)) {
             StackRollout rollout = stack.getStack().getRollout();
             if (rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
-                    && !rollout.getFailedService().isEmpty()) {
+                    && StackStates.hasFailed(rollout)) {
                 times.merge(rollout.getFailedService(), rollout.getEndedAt().getSeconds(), Math::max);
             }
         }

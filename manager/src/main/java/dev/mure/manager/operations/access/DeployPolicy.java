@@ -123,7 +123,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
             throw needsAdmin("rollback: secrets, configs or networks");
         }
         AllowedFields.requireOnly("rollback: ", target, "index", "state", "message", "author", "started_at", "ended_at",
-                "ended_clock_millis", "steps", "failure", "failed_service", "deploy_scope", "returns_to");
+                "ended_clock_millis", "steps", "failure", "failed_service", "aborted", "deploy_scope", "returns_to");
         Map<String, List<String>> dependencies = state.objectNamed(KindCase.STACK, scope.getStack())
                 .<Map<String, List<String>>>map(stack -> StackStates.dependencies(stack.getStack())).orElse(Map.of());
         StackRollout started = target.toBuilder().setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED).build();

@@ -158,7 +158,7 @@ final class HistoryRecorder {
         if (entry.getNumber() == rollback.getReturnsTo()) {
             entry.setOutcome(Outcome.COMPLETED).clearKeptServices();
         } else if (undone && (entry.getOutcome() == Outcome.IN_PROGRESS || entry.getOutcome() == Outcome.COMPLETED)) {
-            entry.setOutcome(own && !rollback.getFailedService().isEmpty() ? Outcome.FAILED : Outcome.ROLLED_BACK)
+            entry.setOutcome(own && StackStates.hasFailed(rollback) ? Outcome.FAILED : Outcome.ROLLED_BACK)
                     .addAllKeptServices(own ? StackStates.keptServices(rollback) : List.of());
         }
     }

@@ -62,7 +62,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         }
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            rollback.setAuthor(author).clearFailure().clearFailedService().clearDeployScope();
+            rollback.setAuthor(author).clearFailure().clearFailedService().clearAborted().clearDeployScope();
             scope.ifPresent(rollback::setDeployScope);
             ReconcileStack.beginRollback(transaction, ids, object, rollback, "manually requested rollback"
                     + (target.getReturnsTo() == 0 ? "" : " to deployment " + target.getReturnsTo()));

@@ -252,7 +252,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
     /** Starts the rollback. During a rollback, only this step fails and the others continue. */
     private void fail(StackStep.Builder step, StepStatus status) {
         if (!StackStates.isRollback(rollout)) {
-            rollout.setFailedService(step.getServiceName());
+            rollout.setFailedService(step.getServiceName()).setAborted(status.aborted());
             status.failure().ifPresent(rollout::setFailure);
             startRollback(status.message() + StackRollbackPlan.describeContent(transaction.state(), step.build()));
             return;

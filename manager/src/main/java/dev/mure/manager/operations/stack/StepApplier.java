@@ -168,9 +168,9 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
     }
 
     private String rollbackReason() {
-        return rollout.getFailedService().isEmpty()
-                ? "manually requested rollback of the stack"
-                : "stack rolled back due to failure of service " + rollout.getFailedService();
+        return StackStates.hasFailed(rollout)
+                ? "stack rolled back due to failure of service " + rollout.getFailedService()
+                : "manually requested rollback of the stack";
     }
 
     private void markStarted(StackStep.Builder step) {

@@ -48,8 +48,9 @@ final class RollbackNotices {
         FailedDeployment failed = new FailedDeployment(state, stack.getName(), deployment);
         failed.message().ifPresent(message -> notice.addDetails("rolled back from release: " + message));
         notice.addAllDetails(StackStates.rollbackWarnings(deployment));
-        if (deployment.getFailedService().isEmpty()) {
-            String requester = deployment.getAuthor().isEmpty() ? "on request" : "by " + deployment.getAuthor();
+        if (!StackStates.hasFailed(deployment)) {
+            // After an abort, the author is still the user who deployed.
+            String requester = deployment.getAuthor().isEmpty() || deployment.getAborted() ? "on request" : "by " + deployment.getAuthor();
             return notice.setUrgency(Urgency.URGENCY_NOTE).setSummary("its deployment is rolled back " + requester)
                     .setStep("check its services").setCommand("mure stack services " + stack.getName()).build();
         }

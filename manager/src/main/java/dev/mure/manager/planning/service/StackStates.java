@@ -32,6 +32,11 @@ public final class StackStates {
         };
     }
 
+    /** True if a failure has caused the rollback, and not a user's request for the stack or for one of its services. */
+    public static boolean hasFailed(StackRolloutOrBuilder rollout) {
+        return !rollout.getFailedService().isEmpty() && !rollout.getAborted();
+    }
+
     /** Returns the last deployment that completed, changed something and was not rolled back. */
     public static Optional<StackRollout> lastCompleted(Stack stack) {
         return Stream.of(stack.getRollout(), stack.getPrevious())

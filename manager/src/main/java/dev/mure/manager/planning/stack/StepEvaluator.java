@@ -188,9 +188,10 @@ public final class StepEvaluator {
         boolean rolledBack =
                 !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
         if (rolledBack || RolloutStates.isPausedByFailure(rollout)) {
-            // A rollback after a missed deadline has an empty failure.
+            // A rollback after a missed deadline has an empty failure, and a requested one has none.
             return Optional.of(rollout.getFailure().equals(RolloutFailure.getDefaultInstance())
-                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage())
+                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage(), Optional.empty(),
+                            rolledBack && !rollout.hasFailure())
                     : failed(Kind.FAILED, service, rollout.getFailure()));
         }
         if (RolloutStates.isPaused(rollout)) {

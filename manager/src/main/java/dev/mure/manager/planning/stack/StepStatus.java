@@ -8,8 +8,9 @@ import java.util.Optional;
  *
  * @param message the reason why the service is waiting or has failed; empty otherwise
  * @param failure the failure report with the task's last output; empty unless a task failed
+ * @param aborted true if the step has failed only because a user has rolled its service back
  */
-public record StepStatus(Kind kind, String message, Optional<RolloutFailure> failure) {
+public record StepStatus(Kind kind, String message, Optional<RolloutFailure> failure, boolean aborted) {
 
     /** The state of the step. */
     public enum Kind {
@@ -24,5 +25,9 @@ public record StepStatus(Kind kind, String message, Optional<RolloutFailure> fai
 
     public StepStatus(Kind kind, String message) {
         this(kind, message, Optional.empty());
+    }
+
+    public StepStatus(Kind kind, String message, Optional<RolloutFailure> failure) {
+        this(kind, message, failure, false);
     }
 }

@@ -19,6 +19,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
+import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -126,6 +127,12 @@ class StackProgressTest {
                 .containsExactly("shop_web: revision 1 (app:1)", "shop_worker: revision 1 (app:1)");
         shop.runToEnd();
         assertThat(shop.runningImages()).isEqualTo("web=app:1,app:1 worker=app:1");
+
+        assertThat(shop.view().getAborted()).isTrue();
+        assertThat(shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getHistoryList().getLast())
+                .returns(StackDeployment.Outcome.ROLLED_BACK, StackDeployment::getOutcome)
+                .returns("", StackDeployment::getError);
+        assertThat(explain()).as("nothing has failed, so there is nothing to fix").isEmpty();
     }
 
     @Test

@@ -12,7 +12,9 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ScheduleText;
 import dev.mure.v1.Action;
 import dev.mure.v1.Cell;
@@ -22,6 +24,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutSummary;
 import dev.mure.v1.RolloutView;
+import dev.mure.v1.Route;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.Task;
@@ -123,7 +126,9 @@ public final class ServiceSummaries {
                 runningTasks += EffectiveTaskState.isAvailable(state, task) ? 1 : 0;
                 if (isRunning || representative) {
                     Cell cell = cells.ofRepresentative(task);
-                    onNode.accept(task.getNodeId(), cell);
+                    if (!TaskStates.isTerminal(task)) {
+                        onNode.accept(task.getNodeId(), cell);
+                    }
                     if (representative) {
                         slotCells.add(cell);
                     }
@@ -143,7 +148,8 @@ public final class ServiceSummaries {
     }
 
     private RolloutSummary rolloutSummary(Service service, Rollout rollout) {
-        RolloutView view = new RolloutViews(state, nowMillis).of(service, rollout);
+        RolloutViews views = new RolloutViews(state, nowMillis);
+        RolloutView view = views.of(service, rollout);
         RolloutSummary.Builder summary = RolloutSummary.newBuilder()
                 .setState(rollout.getState())
                 .setPauseCause(rollout.getPauseCause())
@@ -151,6 +157,12 @@ public final class ServiceSummaries {
                 .setSlots(view.getSlots())
                 .setDone(view.getDone())
                 .addAllWaits(view.getWaitsList().stream().limit(MAX_WAITS).toList());
+        if (!RolloutStates.remainingShares(rollout).isEmpty()) {
+            summary.setDone(view.getDone() + views.slotsWithBothRevisions(service, rollout));
+            ServiceRoutes.of(state, service.getId()).filter(Route::hasShare)
+                    .ifPresent(route -> summary.setSharePercent(
+                            Math.max(1, (int) Math.round(100 * route.getShare().getFraction()))));
+        }
         if (view.hasEstimate()) {
             summary.setEstimate(Durations.fromSeconds(Math.ceilDiv(Durations.toMillis(view.getEstimate()), 1_000)));
         }
@@ -164,7 +176,7 @@ public final class ServiceSummaries {
                     ? List.of(Action.Kind.RESUME, Action.Kind.STEP)
                     : List.of(Action.Kind.PAUSE));
             if (Stage.upcoming(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.holdsUp(slots))
-                    || RolloutControl.isPausedByVerdict(rollout)) {
+                    || RolloutStates.isPausedAtStage(rollout) || RolloutControl.isPausedByVerdict(rollout)) {
                 actions.add(Action.Kind.PROMOTE);
             }
         });

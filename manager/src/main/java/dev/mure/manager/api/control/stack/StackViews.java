@@ -204,7 +204,8 @@ public final class StackViews {
                 .setState(rollout.getState())
                 .setMessage(rollout.getMessage())
                 .setAuthor(rollout.getAuthor())
-                .setFailedService(rollout.getFailedService());
+                .setFailedService(rollout.getFailedService())
+                .setAborted(rollout.getAborted());
         if (rollout.hasStartedAt()) {
             view.setStartedAt(rollout.getStartedAt());
         }

@@ -77,6 +77,13 @@ public final class RolloutViews {
         return view.build();
     }
 
+    /** Counts the slots that are not done only because their old task keeps serving for a share stage. */
+    public int slotsWithBothRevisions(Service service, Rollout rollout) {
+        SlotTimeline.Rules timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
+        return (int) SlotView.allOf(state, service, rollout, timing, nowMillis).stream()
+                .filter(SlotView::retainsOldTask).count();
+    }
+
     private static List<String> truncate(List<String> lines) {
         if (lines.size() <= MAX_LINES) {
             return lines;

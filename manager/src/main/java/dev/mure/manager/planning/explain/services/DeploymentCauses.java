@@ -47,7 +47,7 @@ public final class DeploymentCauses {
                     () -> DowngradeAdvice.ofStack(state, rollout).orElseGet(
                             () -> new Advice("fix what blocks the rollback, then retry it",
                                     "mure stack rollback " + stack))));
-            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> failed.isEmpty()
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> !StackStates.hasFailed(rollout)
                     ? Optional.empty()
                     : Optional.of(new Cause(ProblemKind.DEPLOYMENT_ROLLED_BACK,
                             hasRecovered(state, rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS,

@@ -87,6 +87,21 @@ class OverviewTest {
     }
 
     @Test
+    void aSlotThatRunsBothRevisionsCountsAsRunningTheNewOne() {
+        Scenario cluster = Scenario.nodes(2).create("v1", 1).domain().settleFor(10_000)
+                .updatePolicy(policy -> policy.addShares(Share.newBuilder().setPercent(50))).update("v2");
+        assertThat(web(cluster).getRollout().getDone()).isZero();
+        assertThat(web(cluster).getRollout().getSharePercent()).isZero();
+
+        assertThat(web(cluster.settleFor(10_000)).getRollout().getDone()).isEqualTo(1);
+        assertThat(web(cluster).getRollout().getSharePercent()).isEqualTo(50);
+
+        cluster.observe(1, TaskState.TASK_STATE_FAILED).settle();
+        assertThat(web(cluster).getRollout().getDone()).isZero();
+        assertThat(web(cluster).getRollout().getSharePercent()).isZero();
+    }
+
+    @Test
     void failingOrUnschedulableServiceIsBroken() {
         assertThat(row(Scenario.nodes(1).create("crash", 1).settle())).isEqualTo("BROKEN 0/1 failed");
         assertThat(row(Scenario.nodes(0).create("v1", 2))).isEqualTo("BROKEN 0/2 waiting waiting");
@@ -154,6 +169,8 @@ class OverviewTest {
         Scenario cluster = Scenario.nodes(1).createJob("v1", 1, 1, RestartPolicy.Condition.ON_FAILURE).settle()
                 .observe(1, TaskState.TASK_STATE_COMPLETE);
         assertThat(row(cluster)).isEqualTo("RUNS 0/1 completed");
+        assertThat(overview(cluster).nodes().getFirst().getCells()).as("it is no longer on its node")
+                .isEqualTo(Cells.getDefaultInstance());
         assertThat(overview(cluster).cluster().getDesiredTasks()).isZero();
     }
 

@@ -7,6 +7,7 @@ import {
   formatOutcome,
   formatReserved,
   revisionMarks,
+  serviceHeading,
   stackRollback,
 } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
 
@@ -43,12 +44,21 @@ test('asks for attention after an automatic rollback of a stack, but not after a
     note: 'rolled back just now: shop_web failed',
   });
   assert.deepEqual(stackRollback(stack, 120_000), { group: 'GROUP_RUNS', note: 'rolled back 2 min ago' });
+  assert.deepEqual(stackRollback({ ...stack, failedService: 'shop_web', aborted: true }, 0), stackRollback(stack, 0));
   assert.equal(stackRollback({ state: 'ROLLOUT_STATE_ROLLBACK_PAUSED' }, 0)?.group, 'GROUP_BROKEN');
   assert.equal(stackRollback({ state: 'ROLLOUT_STATE_COMPLETED' }, 0), undefined);
 });
 
 test('calls the user of a socket local', () => {
   assert.equal(describeEvent({ attributes: [{ key: 'by', value: "an operator on a manager's machine" }] }).by, 'local');
+});
+
+test("a service's heading names the share of requests that a new image gets", () => {
+  const rollout = /** @type {const} */ ({ pauseCause: 'PAUSE_CAUSE_FAILURE', slots: 1, done: 1, sharePercent: 50 });
+  assert.equal(
+    serviceHeading({ name: 'web', image: 'web:2', rollout }),
+    'web is paused after a failure: 1 of 1 run web:2, which gets 50% of the requests',
+  );
 });
 
 test('names the services that a drain leaves without a task', () => {

@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterHeading, imageVersion, serviceImage } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
-import {
-  countTasks,
-  groupByStack,
-  isStopped,
-  nameInStack,
-  searchServices,
-} from '../../main/resources/dev/mure/cli/command/ui/pages/services.js';
+import { countTasks, groupByStack, isStopped, nameInStack } from '../../main/resources/dev/mure/cli/command/ui/pages/services.js';
 
 const COMMIT = '9fceb02d0ae598e95dc970b74767f19372d61af8';
 const DIGEST = `sha256:${'3f2a9c1b7d4e5a60'.repeat(4)}`;
@@ -51,23 +45,6 @@ test('shortens hashes in tags and digests, but no timestamp', () => {
   assert.equal(serviceImage({ image: `registry:5000/app@${DIGEST}` }), 'app@3f2a9c1b7d4e');
   assert.equal(imageVersion({ image: `registry:5000/app@${DIGEST}` }), '3f2a9c1b7d4e');
   assert.equal(imageVersion({ image: 'registry:5000/app' }), 'latest');
-});
-
-test('the search finds domains and ports, and returns those that match', () => {
-  const services = [
-    { id: 'w', name: 'web', image: 'app:1', ports: [{ publishedPort: 8080, targetPort: 3000 }] },
-    { id: 'd', name: 'db', image: 'postgres:17', hostPorts: [{ targetPort: 5432 }] },
-  ];
-  const domains = [{ serviceId: 'w', url: 'https://shop.test/api', domain: { name: 'shop.test' } }];
-  /** @param {string} query */
-  const found = (query) => searchServices(services, domains, query).map(({ name, matches }) => [name, ...matches]);
-  assert.deepEqual(found(' Shop.T'), [['web', 'shop.test/api']]);
-  assert.deepEqual(found('https://shop.test:8443/cart?id=1'), [['web', 'shop.test/api']]);
-  assert.deepEqual(found(':8080'), [['web', 'port 8080 → 3000']]);
-  assert.deepEqual(found('5432'), [['db', 'port auto-assigned → 5432']]);
-  assert.deepEqual(found('postgres'), [['db']]);
-  assert.deepEqual(found('port'), []);
-  assert.deepEqual(found(''), [['web'], ['db']]);
 });
 
 test("a stack's task count leaves out its jobs", () => {

@@ -15,8 +15,9 @@ test('lists variables by name, with the value that takes precedence', () => {
 });
 
 test('shows the entrypoint and its arguments as one command line', () => {
-  assert.equal(describeCommand({ command: ['sh', '-c'], args: ['echo $A'] }), "sh -c 'echo $A'");
-  assert.equal(describeCommand({}), '');
+  assert.deepEqual(describeCommand({ command: ['sh', '-c'], args: ['echo $A'] }), { note: '', line: "sh -c 'echo $A'" });
+  assert.deepEqual(describeCommand({ args: ['--port', '80'] }), { note: "the image's entrypoint, if any, then", line: '--port 80' });
+  assert.deepEqual(describeCommand({}), { note: "the image's", line: '' });
 });
 
 test('describes each kind of health check', () => {

@@ -181,6 +181,9 @@ const PAUSE_LABELS = {
   PAUSE_CAUSE_STEP: 'is waiting for you after a step',
 };
 
+/** Returns the phrase that follows a rollout's image in a stage by share. @param {v1.RolloutSummaryJson} rollout */
+export const formatShare = ({ sharePercent }) => (sharePercent ? `, which gets ${sharePercent}% of the requests` : '');
+
 /** @param {v1.ServiceSummaryJson} summary */
 export function serviceHeading(summary) {
   const { name, rollout, group, desired, running, cells, job, nextRun, removed } = summary;
@@ -188,9 +191,9 @@ export function serviceHeading(summary) {
   if (removed) return `${name} is being removed`;
   if (rollout) {
     const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)}`;
-    if (rollout.state === 'ROLLOUT_STATE_UPDATING') return `${name} is updating to ${image}: ${done}`;
+    if (rollout.state === 'ROLLOUT_STATE_UPDATING') return `${name} is updating to ${image}${formatShare(rollout)}: ${done}`;
     if (rollout.state === 'ROLLOUT_STATE_ROLLBACK_STARTED') return `${name} is rolling back to ${image}: ${done}`;
-    return `${name} ${PAUSE_LABELS[rollout.pauseCause ?? 'PAUSE_CAUSE_REQUEST'] ?? 'is paused'}: ${done} run ${image}`;
+    return `${name} ${PAUSE_LABELS[rollout.pauseCause ?? 'PAUSE_CAUSE_REQUEST'] ?? 'is paused'}: ${done} run ${image}${formatShare(rollout)}`;
   }
   const progress = `${formatNumber(job ? cells?.completed : running)} of ${formatNumber(desired)}`;
   if (group === 'GROUP_BROKEN') return `${name} is broken: ${progress} ${job ? 'completed' : `run ${image}`}`;
@@ -210,12 +213,12 @@ export function formatOutcome({ result, degraded, reason } = {}) {
  * Describes a stack's rollback, which its services do not show once they run again.
  * @param {v1.StackViewJson} stack @param {number} now
  */
-export function stackRollback({ state, failedService, endedAt }, now) {
-  const cause = failedService ? `: ${failedService} failed` : '';
+export function stackRollback({ state, failedService, aborted, endedAt }, now) {
+  const cause = failedService && !aborted ? `: ${failedService} failed` : '';
   if (state === 'ROLLOUT_STATE_ROLLBACK_PAUSED') return { group: 'GROUP_BROKEN', note: "can't be rolled back" };
   if (state === 'ROLLOUT_STATE_ROLLBACK_STARTED') return { group: 'GROUP_ROLLING_OUT', note: `rolling back${cause}` };
   if (state !== 'ROLLOUT_STATE_ROLLBACK_COMPLETED') return undefined;
-  return { group: failedService ? 'GROUP_WAITS' : 'GROUP_RUNS', note: `rolled back ${formatAge(endedAt, now)}${cause}` };
+  return { group: cause ? 'GROUP_WAITS' : 'GROUP_RUNS', note: `rolled back ${formatAge(endedAt, now)}${cause}` };
 }
 
 /** @param {v1.NodeSummaryJson} node */

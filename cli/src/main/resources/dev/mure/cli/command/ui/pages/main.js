@@ -25,7 +25,15 @@ function LazyPage(route) {
 /** @param {{context: string, flags: string[]}} session */
 function App({ context, flags }) {
   const route = useRoute();
-  const [query, setQuery] = useState('');
+  const [{ query, submitted }, setSearch] = useState({ query: '', submitted: false });
+  /** @param {string} text */
+  const setQuery = (text) => setSearch({ query: text, submitted: false });
+  const submitSearch = () => setSearch((search) => ({ ...search, submitted: Boolean(search.query) }));
+  /** @param {string | undefined} result */
+  function openResult(result) {
+    setQuery(result === location.hash ? '' : query);
+    if (result) location.hash = result;
+  }
   const [outage, setOutage] = useState(/** @type {Outage | undefined} */ (undefined));
   const [dialog, setDialog] = useState(/** @type {{action: Action} | undefined} */ (undefined));
   /** @param {Action} action */
@@ -44,6 +52,8 @@ function App({ context, flags }) {
   }, [route]);
   /** Clears the search on a link to the current page, which fires no hashchange. @param {{target: Element}} event */
   const onClick = ({ target }) => target.closest('a')?.href === location.href && setQuery('');
+  // A shell would end with its page. Other pages give up their streams during a search.
+  const keepsPage = route.kind === 'shell' || (route.kind && !query);
   return html`
     <${AppContext.Provider} value=${appContext}>
       <header onClick=${onClick}>
@@ -68,9 +78,10 @@ function App({ context, flags }) {
         }
       </div>
       <main ref=${mainRef} tabindex="-1" class=${outage ? 'stale' : ''} onClick=${onClick}>
-        ${route.kind && !query ? html`<${LazyPage} ...${route} />` : html`<${Overview} query=${query} />`}
+        ${keepsPage && html`<div hidden=${Boolean(query)}><${LazyPage} ...${route} /></div>`}
+        ${(!route.kind || query) && html`<${Overview} query=${query} onOpen=${submitted ? openResult : undefined} />`}
       </main>
-      <${KeyboardShortcuts} query=${query} onClear=${() => setQuery('')} />
+      <${KeyboardShortcuts} query=${query} onClear=${() => setQuery('')} onSubmit=${submitSearch} />
       ${dialog && html`<${ActionDialog} key=${dialog} action=${dialog.action} onClose=${onDialogClosed} />`}
     <//>`;
 }

@@ -1,8 +1,5 @@
-// Groups, counts and searches the services of a list.
+// Groups and counts the services of a list.
 /** @import * as v1 from 'mure/v1' */
-import { formatPort } from './format.js';
-
-/** @typedef {v1.ServiceSummaryJson & {matches: string[]}} FoundService `matches` are its domains and ports that match the search */
 
 /** True if the service is scaled to 0. A global job has no slots between its runs, but is not stopped. @param {v1.ServiceSummaryJson} service */
 export const isStopped = ({ group, desired, removed, global, nextRun }) =>
@@ -20,31 +17,6 @@ export const groupByStack = (services) =>
   [...new Set(services.map(({ stack = '' }) => stack))]
     .sort()
     .map((stack) => ({ stack, services: services.filter((service) => (service.stack ?? '') === stack) }));
-
-/**
- * Finds services by name, image, domain or port.
- * @param {v1.ServiceSummaryJson[]} services @param {v1.DomainViewJson[]} domains @param {string} query
- * @returns {FoundService[]}
- */
-export function searchServices(services, domains, query) {
-  const text = query.trim().toLowerCase();
-  // A pasted URL usually has a path that is not part of the domain.
-  const host = /^https?:\/\/([^/:]+)/.exec(text)?.[1] ?? text;
-  const foundDomains = domains
-    .map(({ serviceId, url = '' }) => ({ serviceId, address: url.replace(/^\w+:\/\//, '') }))
-    .filter(({ address }) => text && address.toLowerCase().includes(host));
-  const number = /^:?(\d+)$/.exec(text)?.[1];
-  /** @param {v1.IngressPortJson | v1.PortConfigJson} port */
-  const hasNumber = ({ publishedPort, targetPort }) => number && [publishedPort, targetPort].some((it) => String(it).startsWith(number));
-  return services.flatMap((service) => {
-    const { id, name = '', image = '', ports = [], hostPorts = [] } = service;
-    const matches = [
-      ...foundDomains.filter((domain) => domain.serviceId === id).map((domain) => domain.address),
-      ...[...ports, ...hostPorts].filter(hasNumber).map(formatPort),
-    ];
-    return matches.length || `${name} ${image}`.toLowerCase().includes(text) ? [{ ...service, matches }] : [];
-  });
-}
 
 /**
  * Counts a stack's tasks. Leaves out jobs, as the cluster's totals do.

@@ -12,8 +12,11 @@ export function variablesOf({ env = [] }) {
   return /** @type {[string, string][]} */ ([...values].sort(([a], [b]) => a.localeCompare(b)));
 }
 
-/** Returns an empty string if the image's command is used. @param {v1.ContainerSpecJson} container */
-export const describeCommand = ({ command = [], args = [] }) => formatCommand([...command, ...args]);
+/** `line` is the part that the service sets, and `note` names the part that comes from the image. @param {v1.ContainerSpecJson} container */
+export function describeCommand({ command = [], args = [] }) {
+  const note = args.length ? "the image's entrypoint, if any, then" : "the image's";
+  return { note: command.length ? '' : note, line: formatCommand([...command, ...args]) };
+}
 
 /** @param {string} label @param {string | undefined} duration */
 function labelDuration(label, duration) {

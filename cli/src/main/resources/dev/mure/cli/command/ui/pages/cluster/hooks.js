@@ -195,6 +195,11 @@ export function useTraffic(service) {
 /** @param {string} title */
 export function useTitle(title) {
   useEffect(() => {
+    const previous = document.title;
     document.title = `${title} · mure`;
+    // A page may have stayed open behind this one.
+    return () => {
+      document.title = previous;
+    };
   }, [title]);
 }

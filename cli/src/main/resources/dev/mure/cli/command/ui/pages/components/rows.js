@@ -1,7 +1,7 @@
 // List rows for services and nodes: name, status and at most one action.
 /** @import * as v1 from 'mure/v1' */
 import { ActionButton } from '../actions/button.js';
-import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, serviceImage } from '../format.js';
+import { formatEstimate, formatNumber, formatShare, joinNonEmpty, parseDuration, serviceImage } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
 import { nameInStack } from '../services.js';
@@ -28,7 +28,7 @@ function Progress({ service }) {
   const image = serviceImage(service);
   if (nextRun) return html`<p>${nextRun} <code class="muted">${image}</code></p>`;
   if (!rollout) return html`<p>${group !== 'GROUP_RUNS' && `${describeCells(cells)} `}<code class="muted">${image}</code></p>`;
-  const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)} slots run ${image}`;
+  const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)} slots run ${image}${formatShare(rollout)}`;
   return html`
     <p>${joinNonEmpty([done, rollout.estimate && `${formatEstimate(parseDuration(rollout.estimate))} left`])}</p>
     <p class="next countdown">${rollout.waits?.slice(0, 2).map((wait, index) => html`${index ? ' · ' : ''}<${Wait} wait=${wait} />`)}</p>`;

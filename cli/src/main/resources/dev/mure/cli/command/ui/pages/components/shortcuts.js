@@ -13,8 +13,8 @@ function moveFocus(offset) {
   elements[index < 0 ? 0 : index + offset]?.focus();
 }
 
-/** @param {{query: string, onClear: () => void}} props */
-export function KeyboardShortcuts({ query, onClear }) {
+/** @param {{query: string, onClear: () => void, onSubmit: () => void}} props */
+export function KeyboardShortcuts({ query, onClear, onSubmit }) {
   const [lettersEnabled, setLettersEnabled] = useState(!localStorage.getItem(LETTERS_OFF_KEY));
   useLayoutEffect(() => {
     /** @param {HTMLElement} target @returns {Record<string, () => void>} */
@@ -24,7 +24,7 @@ export function KeyboardShortcuts({ query, onClear }) {
         document.querySelector('main')?.focus();
       };
       if (target.id === 'find') {
-        return { Escape: leaveSearch, ArrowDown: () => moveFocus(1), Enter: () => query && rows()[0]?.click() };
+        return { Escape: leaveSearch, ArrowDown: () => moveFocus(1), Enter: onSubmit };
       }
       if (target.closest('input:not([type=checkbox]), textarea') || document.querySelector('dialog[open]')) return {};
       return {

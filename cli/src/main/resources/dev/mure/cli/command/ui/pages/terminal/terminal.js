@@ -85,6 +85,7 @@ function connect(container, task, args, onChange, onExit) {
     pendingInput += text;
   }
   const resizeObserver = new ResizeObserver(() => {
+    if (!container.clientWidth) return; // Hidden behind the results of a search.
     const measured = measureSize(container);
     if (measured.rows === screen.rows && measured.columns === screen.columns) return;
     screen.resize(measured.rows, measured.columns);

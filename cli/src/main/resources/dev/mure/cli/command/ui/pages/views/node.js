@@ -27,13 +27,16 @@ import { routeTo } from '../routes.js';
 
 /** @typedef {{name: string, cells: v1.CellsJson, memoryBytes: number, nanoCpus: number, used?: v1.UsageJson}} ServiceLoad */
 
+/** @param {v1.TaskViewJson} view */
+const hasTerminated = (view) => /COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED/.test(view.task?.status?.state ?? '');
+
 /** @param {v1.TaskViewJson[]} tasks @param {v1.GetUsageResponseJson | undefined} usage @returns {ServiceLoad[]} */
 function groupByService(tasks, usage) {
   const current = tasks.filter((view) => view.cell);
   return [...new Set(current.map((view) => view.serviceName ?? ''))]
     .map((name) => {
       const serviceTasks = current.filter((view) => view.serviceName === name);
-      const reserving = serviceTasks.filter((view) => !/COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED/.test(view.task?.status?.state ?? ''));
+      const reserving = serviceTasks.filter((view) => !hasTerminated(view));
       /** @param {'memoryBytes' | 'nanoCpus'} resource */
       const sum = (resource) => reserving.reduce((total, view) => total + Number(view.spec?.resources?.reservations?.[resource] ?? 0), 0);
       const used = usage?.services?.find((service) => service.serviceName === name)?.usage;
@@ -74,9 +77,9 @@ function CapacityBar({ title, resource, format, node, services, used }) {
     </div>`;
 }
 
-/** @param {{services: ServiceLoad[], tasks: number}} props */
-const ServiceTable = ({ services, tasks }) => html`
-  <${Panel} title="Tasks" note=${formatNumber(tasks)}>
+/** @param {{services: ServiceLoad[], tasks: number, terminated: number}} props */
+const ServiceTable = ({ services, tasks, terminated }) => html`
+  <${Panel} title="Tasks" note=${joinNonEmpty([formatNumber(tasks), terminated && `and ${formatNumber(terminated)} terminated`])}>
     <table>
       <thead><tr><th>Service</th><th>Tasks</th><th>State</th><th class="wide">Reserved</th><th class="wide">In use</th></tr></thead>
       <tbody>
@@ -129,6 +132,7 @@ function NodeDetails({ node, index }) {
   const explanations = (mayHaveProblems && explainResponse?.explanations) || (explanation ? [explanation] : []);
   const hasNoProblems = !explanations.length && (!isDrained || explainResponse);
   const services = groupByService(taskList?.tasks ?? [], usage);
+  const terminated = taskList?.tasks?.filter((task) => task.cell && hasTerminated(task)).length;
   const state = nodeState(node);
   const actionKinds = [node.agent && (node.availability === 'ACTIVE' ? 'DRAIN_NODE' : 'ACTIVATE_NODE'), state === 'down' && 'REMOVE_NODE'];
   const capacityProps = { node, services, used: usage?.nodes?.[0]?.usage };
@@ -151,7 +155,7 @@ function NodeDetails({ node, index }) {
               <//>`
             : html`<p class="panel muted">This node has no agent, so it runs no tasks.</p>`
         }
-        ${services.length > 0 && html`<${ServiceTable} services=${services} tasks=${tasks} />`}
+        ${services.length > 0 && html`<${ServiceTable} services=${services} tasks=${tasks} terminated=${terminated} />`}
       </div>
       <div><${HostDetails} view=${view} disks=${usage?.disks} /></div>
     </div>`;

@@ -1,7 +1,7 @@
 // The overview page. Lists each service once, starting with those that need attention.
 /** @import * as v1 from 'mure/v1' */
 /** @import { ClusterSnapshot } from '../cluster/snapshots.js' */
-/** @import { FoundService } from '../services.js' */
+/** @import { FoundService } from '../search.js' */
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { useCluster, useQuery, useUsage } from '../cluster/hooks.js';
@@ -18,9 +18,10 @@ import {
   pluralize,
   stackRollback,
 } from '../format.js';
-import { html } from '../preact.js';
+import { html, useLayoutEffect } from '../preact.js';
 import { routeTo } from '../routes.js';
-import { groupByStack, isStopped, searchServices } from '../services.js';
+import { searchNodes, searchServices } from '../search.js';
+import { groupByStack, isStopped } from '../services.js';
 import { INDICATORS, Nodes } from './nodes.js';
 
 const GROUPS = /** @type {const} */ ([
@@ -82,22 +83,35 @@ function Stacks({ services, index }) {
     <//>`;
 }
 
-/** @param {{snapshot: ClusterSnapshot, query: string}} props */
-function OverviewContent({ snapshot: { summary, ...all }, query }) {
+/**
+ * @typedef {object} Search
+ * @property {string} query
+ * @property {(route: string | undefined) => void} [onOpen] set once the user has pressed Enter; gets the best result when all are known
+ */
+
+/** @param {{snapshot: ClusterSnapshot} & Search} props */
+function OverviewContent({ snapshot: { summary, ...all }, query, onOpen }) {
   const usage = useUsage({}, summary.runningTasks ?? 0);
   const isSearching = Boolean(query);
-  const domains = useQuery((signal) => (isSearching ? call('ListDomains', STALE, signal) : undefined), [isSearching && all.index]).data
-    ?.domains;
-  const services = searchServices(all.services, domains ?? [], query);
-  const nodes = all.nodes.filter((node) => (node.name ?? '').toLowerCase().includes(query.trim().toLowerCase()));
+  const { data, error } = useQuery((signal) => (isSearching ? call('ListDomains', STALE, signal) : undefined), [isSearching && all.index]);
+  const services = searchServices(all.services, data?.domains ?? [], query);
+  const nodes = searchNodes(all.nodes, query);
+  const [exactService, exactNode] = [services.find((service) => service.exact), nodes.find((node) => node.exact)];
+  const hasAllResults = Boolean(data ?? error);
+  useLayoutEffect(() => {
+    if (!onOpen || !hasAllResults) return;
+    const exactRoute = exactService ? routeTo('services', exactService.name) : exactNode && routeTo('nodes', exactNode.id);
+    onOpen(exactRoute ?? /** @type {HTMLAnchorElement | null} */ (document.querySelector('[data-row]'))?.hash);
+  }, [onOpen, hasAllResults]);
   const running = services.filter((service) => service.group === 'GROUP_RUNS' && !isStopped(service));
   const stopped = services.filter(isStopped);
   const tasks = `${formatRunningTasks(summary.runningTasks, summary.desiredTasks)}, on ${formatNumber(summary.nodesWithTasks)} of ${pluralize(summary.nodes, 'node')}.`;
   const title = query
     ? `${pluralize(services.length, 'service')} and ${pluralize(nodes.length, 'node')} match “${query}”.`
     : clusterHeading(summary, stopped.length);
+  const exact = isSearching && (exactService ?? exactNode);
   return html`
-    <${PageHeader} title=${title} subtitle=${joinNonEmpty([tasks, formatUsage(usage)], ' ')} />
+    <${PageHeader} title=${title} subtitle=${exact ? `Enter opens ${exact.name}.` : joinNonEmpty([tasks, formatUsage(usage)], ' ')} />
     <div class="columns">
       <div>
         ${GROUPS.map(([group, name, urgency]) => {
@@ -138,8 +152,8 @@ function OverviewContent({ snapshot: { summary, ...all }, query }) {
     </div>`;
 }
 
-/** @param {{query: string}} props */
-export function Overview({ query }) {
+/** @param {Search} search */
+export function Overview(search) {
   const snapshot = useCluster();
-  return snapshot ? html`<${OverviewContent} snapshot=${snapshot} query=${query} />` : html`<${Loading} />`;
+  return snapshot ? html`<${OverviewContent} snapshot=${snapshot} ...${search} />` : html`<${Loading} />`;
 }

@@ -36,15 +36,13 @@ function RecentRestarts({ views, summary, onShowLog }) {
  * @param {object} props
  * @param {v1.ServiceViewJson} props.service
  * @param {v1.ServiceSummaryJson} props.summary
+ * @param {string} props.index the state index; the tasks of removed slots stop without a change of the service or its cells
  * @param {(revision: string) => void} props.onShowLog
  * @param {ShowTaskLog} props.onShowTaskLog
  */
-export function Revisions({ service, summary, onShowLog, onShowTaskLog }) {
+export function Revisions({ service, summary, index, onShowLog, onShowTaskLog }) {
   const { isAdmin, outage, openDialog } = useContext(AppContext);
-  const { data } = useQuery(
-    (signal) => call('ListRevisions', { service: service.id, showValues: true, ...STALE }, signal),
-    [service.revision, service.rollbackTarget, service.rollout?.state, JSON.stringify(summary.cells)],
-  );
+  const { data } = useQuery((signal) => call('ListRevisions', { service: service.id, showValues: true, ...STALE }, signal), [index]);
   return html`
     ${!summary.job && html`<${RecentRestarts} views=${data?.revisions ?? []} summary=${summary} onShowLog=${onShowTaskLog} />`}
     <${Section} title="Revisions" note="newest first">

@@ -34,7 +34,7 @@ import { Traffic } from './traffic.js';
 function subtitleOf({ service, summary, rollout }) {
   const tasks = joinNonEmpty([
     formatRunningTasks(summary.running, summary.desired),
-    summary.extra && `${formatNumber(summary.extra)} extra during the update`,
+    summary.extra && `${formatNumber(summary.extra)} ${summary.rollout ? 'extra during the update' : 'more still running'}`,
     summary.rollout?.estimate && `${formatEstimate(parseDuration(summary.rollout.estimate))} left`,
   ]);
   const since = rollout?.pausedAt
@@ -65,7 +65,7 @@ function ServiceActions({ snapshot: { summary, service } }) {
 
 /** @param {{snapshot: ServiceSnapshot}} props */
 function ServiceDetails({ snapshot }) {
-  const { service, summary, rollout, course, tasks } = snapshot;
+  const { service, summary, rollout, course, tasks, index } = snapshot;
   const id = summary.id ?? '';
   const [shownLog, setShownLog] = useState(/** @type {{task?: {id: string, name: string}, revision?: string, run?: string}} */ ({}));
   /** @param {{id: string, name: string}} task */
@@ -98,11 +98,11 @@ function ServiceDetails({ snapshot }) {
         <${Logs} name=${summary.name} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${shownLog.task}
           selectedRevision=${shownLog.revision} selectedRun=${findRun(service.scheduleStatus?.runs ?? [], shownLog.run)}
           onShowAll=${() => setShownLog({})} />
-        <${Tasks} id=${id} stack=${summary.stack} tasks=${tasks} usage=${usage} onShowLog=${showTaskLog} />
+        <${Tasks} id=${id} stack=${summary.stack} tasks=${tasks} index=${index} usage=${usage} onShowLog=${showTaskLog} />
       </div>
       <div>
         ${domains && html`<${Domains} id=${id} domains=${domains} />`}
-        <${Revisions} service=${service} summary=${summary} onShowTaskLog=${showTaskLog}
+        <${Revisions} service=${service} summary=${summary} index=${index} onShowTaskLog=${showTaskLog}
           onShowLog=${(/** @type {string} */ revision) => setShownLog({ revision })} />
         <${Settings} spec=${service.spec} summary=${summary} />
         <${Variables} container=${service.spec?.task?.container} />

@@ -47,7 +47,7 @@ export function Settings({ spec = {}, summary }) {
   const { check, note } = describeHealthCheck(container.health);
   const details = [
     ['Image', html`<code>${joinNonEmpty([container.image, shortDigest(container.pushedImage)], ' ')}</code>`],
-    ['Command', command ? html`<code class="verbatim">${command}</code>` : "the image's"],
+    ['Command', html`${command.note}${command.line && html`<code class="verbatim">${command.line}</code>`}`],
     ['Health check', html`${check && html`<code class="verbatim">${check}</code>`}${note}`],
     ['Ports', ports.join('\n')],
     ['Networks', networks?.join(', ') ?? 'none'],

@@ -5,6 +5,7 @@ import { Loading, NotFound, PageHeader } from '../components/panels.js';
 import { formatCommand, taskName } from '../format.js';
 import { html, useContext, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
+import { splitCommand } from '../terminal/command.js';
 import { Terminal } from '../terminal/terminal.js';
 
 /** @param {{name: string}} props the id of the task */
@@ -17,12 +18,13 @@ export function ShellPage({ name: id }) {
   if (!data) return html`<${Loading} />`;
   const view = data.tasks?.find((candidate) => candidate.task?.id === id);
   if (!view) return html`<${NotFound} title="There is no such task." subtitle="It may have been replaced." />`;
-  const args = input.split(/\s+/).filter(Boolean);
+  const args = splitCommand(input);
   const isOpen = session && !session.exitMessage;
+  const status = args ? session?.exitMessage : 'Close the quote, or remove the last backslash.';
   /** @param {Event} event */
   const start = (event) => {
     event.preventDefault();
-    setSession({ sequence: (session?.sequence ?? 0) + 1, args });
+    if (args) setSession({ sequence: (session?.sequence ?? 0) + 1, args });
   };
   const breadcrumbs = html`<a href="#/">Services</a> / <a href=${routeTo('services', view.serviceName)}>${view.serviceName}</a> / ${taskName(view)}`;
   const subtitle = isAdmin
@@ -42,10 +44,10 @@ export function ShellPage({ name: id }) {
                   <input value=${input} autocomplete="off" autocapitalize="off" spellcheck=${false}
                     onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setInput(event.target.value)} />
                 </label>
-                <button class="main" disabled=${!args.length}>${session ? 'Reopen' : 'Open shell'}</button>`
+                <button class="main" disabled=${!args?.length}>${session ? 'Reopen' : 'Open shell'}</button>`
             }
-            <code>${formatCommand(['mure', ...flags, 'exec', '-it', id, ...args])}</code>
-            <span class="muted" role="status">${isOpen ? 'Shift+Tab leaves the terminal.' : session?.exitMessage}</span>
+            <code>${formatCommand(['mure', ...flags, 'exec', '-it', id, ...(args ?? [])])}</code>
+            <span class="muted" role="status">${isOpen ? 'Shift+Tab leaves the terminal.' : status}</span>
           </form>
           ${session && html`<${Terminal} key=${session.sequence} task=${id} args=${session.args} onExit=${(/** @type {string} */ exitMessage) => setSession({ ...session, exitMessage })} />`}
         </section>`

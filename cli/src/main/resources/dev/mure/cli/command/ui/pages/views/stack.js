@@ -13,11 +13,15 @@ import { formatAge, formatBuild, formatRunningTasks, joinNonEmpty, pluralize, sh
 import { html, useContext } from '../preact.js';
 import { countTasks, isStopped, nameInStack } from '../services.js';
 
+/** The rows of the other broken services have their problems. */
+const MAX_PROBLEMS = 3;
+
 /** @param {v1.StackViewJson} stack @param {v1.ServiceSummaryJson[]} stackServices */
 function stackHeading({ name, state, services = [] }, stackServices) {
   const done = `${services.filter((item) => !item.progress).length} of ${pluralize(services.length, 'service')}`;
   const broken = stackServices.filter((item) => item.group === 'GROUP_BROKEN').length;
   const stopped = stackServices.filter(isStopped).length;
+  const condition = broken ? `has ${pluralize(broken, 'broken service')}` : stopped > 0 && stopped >= services.length && 'is stopped';
   switch (state) {
     case 'ROLLOUT_STATE_UPDATING':
       return `${name} is being deployed: ${done}`;
@@ -28,15 +32,26 @@ function stackHeading({ name, state, services = [] }, stackServices) {
     case 'ROLLOUT_STATE_ROLLBACK_PAUSED':
       return `${name} can't be rolled back`;
     case 'ROLLOUT_STATE_ROLLBACK_COMPLETED':
-      return `${name} was rolled back`;
+      return joinNonEmpty([`${name} was rolled back`, condition], ', and ');
     default:
-      if (broken) return `${name} has ${pluralize(broken, 'broken service')}`;
-      if (stopped && stopped >= services.length) return `${name} is stopped`;
+      if (condition) return `${name} ${condition}`;
       return joinNonEmpty([
         `${name} runs ${pluralize(services.length - stopped, 'service')}`,
         stopped && `${pluralize(stopped, 'is', 'are')} stopped`,
       ]);
   }
+}
+
+/**
+ * Lists what is broken now, before the state of the last deployment, which may be days old.
+ * @param {v1.StackViewJson} stack @param {v1.ServiceSummaryJson[]} stackServices
+ */
+function stackProblems({ name, state, message: summary, warnings, advice, failure, failedService, aborted }, stackServices) {
+  const broken = stackServices.filter((item) => item.group === 'GROUP_BROKEN').flatMap((item) => item.explanation ?? []);
+  const wasRequested = state === 'ROLLOUT_STATE_ROLLBACK_COMPLETED' && (!failedService || aborted);
+  const urgency = failure ? 'URGENCY_BROKEN' : wasRequested ? 'URGENCY_NOTE' : 'URGENCY_WAITS';
+  const deployment = { name, summary, details: warnings, step: advice, lastOutput: failure?.lastOutput, urgency };
+  return [...broken.slice(0, MAX_PROBLEMS), ...(summary ? [deployment] : [])];
 }
 
 /** @param {{stack: string, step: v1.StackServiceViewJson, service?: v1.ServiceSummaryJson, position: number}} props */
@@ -115,9 +130,6 @@ export function StackPage({ name }) {
   const stackServices = snapshot.services.filter((service) => service.stack === name);
   const { running, desired } = countTasks(steps, stackServices);
   const loggingTasks = steps.reduce((sum, item) => sum + (item.desiredTasks ?? 0), 0);
-  const urgency = stack.failure ? 'URGENCY_BROKEN' : 'URGENCY_WAITS';
-  const { message: summary, warnings, advice, failure } = stack;
-  const problems = summary ? [{ name, summary, details: warnings, step: advice, lastOutput: failure?.lastOutput, urgency }] : [];
   const details = stack.startedAt
     ? [
         ['By', stack.author],
@@ -132,7 +144,7 @@ export function StackPage({ name }) {
     <//>
     <div class="columns">
       <div>
-        <${Problems} explanations=${problems} subjectName=${name} />
+        <${Problems} explanations=${stackProblems(stack, stackServices)} subjectName=${name} />
         <${Section} title="Services" note="in deployment order">
           <ol class="sheet">
             ${steps.map((step, index) => html`<${Step} key=${step.name} stack=${name} step=${step} service=${stackServices.find((item) => item.name === step.name)} position=${index + 1} />`)}

@@ -43,14 +43,14 @@ function TaskRow({ view, stack, used, onShowLog }) {
     </tr>`;
 }
 
-/** @param {{id: string, stack?: string, tasks: v1.TaskViewJson[], usage?: v1.GetUsageResponseJson, onShowLog: ShowLog}} props */
-export function Tasks({ id, stack, tasks, usage, onShowLog }) {
+/** @param {{id: string, stack?: string, tasks: v1.TaskViewJson[], index: string, usage?: v1.GetUsageResponseJson, onShowLog: ShowLog}} props */
+export function Tasks({ id, stack, tasks, index, usage, onShowLog }) {
   const [showHistory, setShowHistory] = useState(false);
   const [limit, setLimit] = useState(PAGE_SIZE);
   const history = useQuery(
     (signal) =>
       showHistory ? call('ListTasks', { services: [id], pageSize: limit + 1, withRetainedFailures: true, ...STALE }, signal) : undefined,
-    [showHistory, limit, showHistory && tasks],
+    [showHistory, limit, showHistory && index],
   ).data;
   /** @param {v1.TaskViewJson} view */
   const rank = (view) => (tasks.length > PAGE_SIZE ? ['CELL_OLDER', 'CELL_RUNS', 'CELL_COMPLETED'].indexOf(view.cell ?? '') : 0);

@@ -35,7 +35,7 @@ class StatusPagesIT {
     private static RunningUi ui;
 
     private final ClusterHarness cluster = SHARED.get();
-    private final UiDriver driver = new UiDriver(browser);
+    private UiDriver driver;
 
     @BeforeAll
     static void start() {
@@ -58,6 +58,7 @@ class StatusPagesIT {
 
     @BeforeEach
     void open() {
+        driver = new UiDriver(browser);
         browser.open(ui.address());
     }
 
@@ -90,8 +91,9 @@ class StatusPagesIT {
 
     @Test
     void anAbortIsNoFailureAndHidesNoLaterCrash() {
-        String stack = "services: {web: {image: '%s', network_mode: host, deploy: {replicas: 2, update_config: {monitor: 1s}},"
-                + " x-mure: {update-canary: 1}}}";
+        String stack =
+                "services: {web: {image: '%s', network_mode: host, deploy: {replicas: 2, update_config: {monitor: 1s}},"
+                        + " x-mure: {update-canary: 1}}}";
         cluster.cli().withInput(stack.formatted("app:1")).run("stack", "deploy", "-c", "-", "shop").succeeded();
         cluster.cli().withInput(stack.formatted("app:2")).run("stack", "deploy", "-d", "-c", "-", "shop").succeeded();
         Locator web = driver.row("Waiting for you", "shop_web");
@@ -104,7 +106,7 @@ class StatusPagesIT {
         driver.navigate("#/services/shop_web");
         driver.assertHeading("shop_web is waiting for you at its canary: 1 of 2 run app:2");
 
-        mure("rollout abort -d shop_web");
+        mure("rollout abort shop_web");
         driver.navigate("#/");
         driver.assertShows(driver.locator("[data-stack=shop]:has(.dot.runs)"), "rolled back");
         assertThat(driver.locator("[data-stack=shop]")).not().containsText("failed");

@@ -547,7 +547,8 @@ class WebUiIT {
         cluster.cli().run("service", "create", "-d", "--name", "db", "--env", "PASSWORD=swordfish", "--health-cmd",
                 "false", "--health-start-period", "1h", "db:17", "exec sleep 1000").succeeded();
         driver.navigate("#/services/db");
-        driver.assertShows(driver.panel("Configuration"), "entrypoint, if any, then'exec sleep 1000'", "Health checkfalse");
+        driver.assertShows(driver.panel("Configuration"), "entrypoint, if any, then'exec sleep 1000'",
+                "Health checkfalse");
         driver.assertShows(driver.locator("tr[data-task]:has(a[aria-label='Shell in db.1'])"), "starting");
 
         mure("service update -d --env-add PASSWORD=tunafish --no-healthcheck db");

@@ -9,11 +9,9 @@ import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
-import dev.mure.testing.ThirdPartyTools;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -26,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -44,78 +41,33 @@ import org.junit.jupiter.api.io.TempDir;
 class SshIT {
 
     private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT;
-    private static final Path SSHD = Path.of("/usr/sbin/sshd");
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
     private final ClusterHarness cluster = SHARED.get();
-    private final int port = FreePorts.next();
-    private final Path directory;
-    private final Process sshd;
+    private final SshServer ssh;
 
     SshIT(@TempDir Path directory) throws IOException {
-        this.directory = directory;
-        // An ordinary user's PATH lacks its directory.
-        Path program = Files.isExecutable(SSHD) ? SSHD : ThirdPartyTools.packaged("sshd");
-        for (String key : List.of("host", "user", "other")) {
-            SystemCommand.run(List.of("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file(key).toString()));
-        }
-        trustHostKey("host");
-        Files.writeString(file("config"), """
-                Host manager
-                  HostName 127.0.0.1
-                  Port %d
-                  IdentityFile %2$s/user
-                  IdentitiesOnly yes
-                  UserKnownHostsFile %2$s/known_hosts
-                  BatchMode yes
-                  RemoteCommand tmux attach
-                  RequestTTY force
-                """.formatted(port, directory));
-        // ssh finds its configuration by the user database, not by HOME.
-        Files.writeString(file("ssh"),
-                "#!/bin/sh\nexec " + ThirdPartyTools.packaged("ssh") + " -F " + file("config") + " \"$@\"\n");
-        Files.setPosixFilePermissions(file("ssh"), PosixFilePermissions.fromString("rwx------"));
-        if (System.getProperty("user.name").equals("root")) {
-            Files.createDirectories(Path.of("/run/sshd"));
-        }
-        sshd = new ProcessBuilder(program.toString(), "-De", "-f", "/dev/null", "-h", file("host").toString(),
-                "-oListenAddress=127.0.0.1:" + port, "-oAuthorizedKeysFile=" + file("user.pub"), "-oStrictModes=no",
-                "-oPidFile=none", "-oUsePAM=yes", "-oPasswordAuthentication=no", "-oKbdInteractiveAuthentication=no")
-                .redirectErrorStream(true).redirectOutput(file("log").toFile()).start();
-        await().atMost(TIMEOUT).until(() -> countInLog("Server listening") == 1);
+        ssh = new SshServer(directory);
     }
 
     @AfterEach
     void stopServer() {
-        sshd.descendants().forEach(ProcessHandle::destroyForcibly);
-        sshd.destroyForcibly();
+        ssh.close();
     }
 
     private Path file(String name) {
-        return directory.resolve(name);
-    }
-
-    private void trustHostKey(String key) throws IOException {
-        Files.writeString(file("known_hosts"), "[127.0.0.1]:" + port + " " + Files.readString(file(key + ".pub")));
-    }
-
-    private long countInLog(String text) throws IOException {
-        return Files.readAllLines(file("log")).stream().filter(line -> line.startsWith(text)).count();
+        return ssh.file(name);
     }
 
     private MureCli cli(String hosts) {
-        return cluster.cli(hosts).with("PATH", directory + ":" + System.getenv("PATH"));
-    }
-
-    private static String address(ManagerNode manager) {
-        return "ssh://manager" + manager.socket();
+        return ssh.addTo(cluster.cli(hosts));
     }
 
     @Test
     void runsEachCommandWithOneLoginAndLeavesNothingBehind() throws Exception {
-        MureCli mure = cli(address(cluster.awaitLeader()));
+        MureCli mure = cli(SshServer.address(cluster.awaitLeader()));
         TestImages.addTo(cluster);
         int taskPort = FreePorts.next();
         mure.run("service", "create", "--name", "shout", "--env", "PORT=" + taskPort, "--publish",
@@ -136,13 +88,13 @@ class SshIT {
         }
         forward.kill();
 
-        assertThat(countInLog("Accepted publickey")).isEqualTo(4);
-        await("every session has ended").atMost(TIMEOUT).until(() -> sshd.descendants().findAny().isEmpty());
+        assertThat(ssh.logins()).isEqualTo(4);
+        await("every session has ended").atMost(TIMEOUT).until(() -> ssh.sessions().isEmpty());
     }
 
     @Test
     void theUiAnswersAllCallsWithOneLogin() throws Exception {
-        try (RunningUi ui = RunningUi.start(cli(address(cluster.awaitLeader())));
+        try (RunningUi ui = RunningUi.start(cli(SshServer.address(cluster.awaitLeader())));
                 HttpClient http = HttpClient.newHttpClient()) {
             List<String> originAndKey = List.of(ui.address().split("/#key=", -1));
             HttpRequest listNodes = HttpRequest
@@ -154,13 +106,14 @@ class SshIT {
                 assertThat(http.send(listNodes, HttpResponse.BodyHandlers.ofString()).body()).contains("\"m1\"");
             }
         }
-        assertThat(countInLog("Accepted publickey")).isEqualTo(1);
+        assertThat(ssh.logins()).isEqualTo(1);
     }
 
     @Test
     void failsOverFromAClosedPortAndFromAHostWithoutAManager() {
         String withoutManager = "ssh://manager" + file("none.sock");
-        String hosts = "ssh://manager:" + FreePorts.next() + "," + withoutManager + "," + address(cluster.follower());
+        String hosts = "ssh://manager:" + FreePorts.next() + "," + withoutManager + ","
+                + SshServer.address(cluster.follower());
 
         cli(hosts).withInput("a").run("config", "create", "over-ssh", "-").succeeded();
 
@@ -170,13 +123,13 @@ class SshIT {
 
     @Test
     void explainsAFailedLoginInOneLine() throws IOException {
-        String address = address(cluster.awaitLeader());
-        trustHostKey("other");
+        String address = SshServer.address(cluster.awaitLeader());
+        ssh.trustHostKey("other");
         assertFails(address, "its host key has changed: run 'ssh manager'");
         Files.delete(file("known_hosts"));
         assertFails(address, "its host key is unknown: run 'ssh manager' once");
 
-        trustHostKey("host");
+        ssh.trustHostKey("host");
         Files.copy(file("other.pub"), file("user.pub"), StandardCopyOption.REPLACE_EXISTING);
         assertFails(address + "," + address, "the login was refused");
         assertFails("ssh://manager:" + FreePorts.next(), "Connection refused");
@@ -186,12 +139,12 @@ class SshIT {
     void sharesAPersistentConnectionAndLeavesOnlyTheUsersListenersInIt() throws IOException {
         configure("ControlMaster auto", "ControlPersist 600", "ControlPath " + file("master"),
                 "LocalForward " + file("own") + " " + file("none.sock"));
-        String address = address(cluster.awaitLeader());
+        String address = SshServer.address(cluster.awaitLeader());
         try {
             cli(address).run("node", "ls").succeeded();
             cli(address).run("node", "ls").succeeded();
 
-            assertThat(countInLog("Accepted publickey")).isEqualTo(1);
+            assertThat(ssh.logins()).isEqualTo(1);
             String pid = controlMaster("check").replaceAll("\\D", "");
             await().atMost(TIMEOUT).untilAsserted(() -> assertThat(SystemCommand.run(List.of("ss", "-xlp")).lines()
                     .filter(line -> line.contains("pid=" + pid + ","))).noneMatch(line -> line.contains("mure-ssh-"))
@@ -207,7 +160,7 @@ class SshIT {
         // No socket is forbidden to root, as which this test may run.
         Files.writeString(file("user.pub"), "command=\"echo mure-forbidden\" " + Files.readString(file("user.pub")));
         try {
-            assertFails(address(cluster.awaitLeader()), "usermod -aG mure");
+            assertFails(SshServer.address(cluster.awaitLeader()), "usermod -aG mure");
         } finally {
             var _ = controlMaster("exit");
         }

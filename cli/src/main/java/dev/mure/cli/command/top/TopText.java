@@ -174,7 +174,9 @@ final class TopText {
         return (rollingBack ? "rolling back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot")
                 + " run "
                 + shortImage(service)
-                + (rollout.getSharePercent() > 0 ? ", which gets " + rollout.getSharePercent() + " % of the requests" : "")
+                + (rollout.getSharePercent() > 0
+                        ? ", which gets " + rollout.getSharePercent() + " % of the requests"
+                        : "")
                 + (rollout.hasEstimate() ? ", " + formatEstimate(rollout.getEstimate().getSeconds()) + " left" : "");
     }
 

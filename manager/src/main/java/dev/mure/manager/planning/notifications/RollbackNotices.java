@@ -50,7 +50,9 @@ final class RollbackNotices {
         notice.addAllDetails(StackStates.rollbackWarnings(deployment));
         if (!StackStates.hasFailed(deployment)) {
             // After an abort, the author is still the user who deployed.
-            String requester = deployment.getAuthor().isEmpty() || deployment.getAborted() ? "on request" : "by " + deployment.getAuthor();
+            String requester = deployment.getAuthor().isEmpty() || deployment.getAborted()
+                    ? "on request"
+                    : "by " + deployment.getAuthor();
             return notice.setUrgency(Urgency.URGENCY_NOTE).setSummary("its deployment is rolled back " + requester)
                     .setStep("check its services").setCommand("mure stack services " + stack.getName()).build();
         }

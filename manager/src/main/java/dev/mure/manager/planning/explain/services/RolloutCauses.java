@@ -81,7 +81,8 @@ record RolloutCauses(ClusterState state, long nowMillis) {
                     () -> new FailureAdvice(state).adviseOnFailedUpdate(service, rollout))
                     .setLastOutput(rollout.getFailure().getLastOutputList());
         }
-        return new Cause(problem, Urgency.URGENCY_WAITS, text.describe(rollout), () -> adviseOnPause(problem, service, rollout));
+        return new Cause(problem, Urgency.URGENCY_WAITS, text.describe(rollout),
+                () -> adviseOnPause(problem, service, rollout));
     }
 
     private static ProblemKind classifyPause(PauseCause cause) {

@@ -1,0 +1,100 @@
+package dev.mure.it.security;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.lab.ClusterHarness;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.SystemCommand;
+import dev.mure.testing.ThirdPartyTools;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+
+/** A real sshd on loopback, and an {@code ssh} command that knows it as the host {@code manager}. */
+public final class SshServer implements AutoCloseable {
+
+    private static final Path SSHD = Path.of("/usr/sbin/sshd");
+
+    private final int port = FreePorts.next();
+    private final Path directory;
+    private final Process sshd;
+
+    public SshServer(Path directory) throws IOException {
+        this.directory = directory;
+        // An ordinary user's PATH lacks its directory.
+        Path program = Files.isExecutable(SSHD) ? SSHD : ThirdPartyTools.packaged("sshd");
+        for (String key : List.of("host", "user", "other")) {
+            SystemCommand.run(List.of("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file(key).toString()));
+        }
+        trustHostKey("host");
+        Files.writeString(file("config"), """
+                Host manager
+                  HostName 127.0.0.1
+                  Port %d
+                  IdentityFile %2$s/user
+                  IdentitiesOnly yes
+                  UserKnownHostsFile %2$s/known_hosts
+                  BatchMode yes
+                  RemoteCommand tmux attach
+                  RequestTTY force
+                """.formatted(port, directory));
+        // ssh finds its configuration by the user database, not by HOME.
+        Files.writeString(file("ssh"),
+                "#!/bin/sh\nexec " + ThirdPartyTools.packaged("ssh") + " -F " + file("config") + " \"$@\"\n");
+        Files.setPosixFilePermissions(file("ssh"), PosixFilePermissions.fromString("rwx------"));
+        if (System.getProperty("user.name").equals("root")) {
+            Files.createDirectories(Path.of("/run/sshd"));
+        }
+        sshd = new ProcessBuilder(program.toString(), "-De", "-f", "/dev/null", "-h", file("host").toString(),
+                "-oListenAddress=127.0.0.1:" + port, "-oAuthorizedKeysFile=" + file("user.pub"), "-oStrictModes=no",
+                "-oPidFile=none", "-oUsePAM=yes", "-oPasswordAuthentication=no", "-oKbdInteractiveAuthentication=no")
+                .redirectErrorStream(true).redirectOutput(file("log").toFile()).start();
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> countInLog("Server listening") == 1);
+    }
+
+    public static String address(ManagerNode manager) {
+        return "ssh://manager" + manager.socket();
+    }
+
+    /** Returns the CLI with this server's {@code ssh} first on its path. */
+    public MureCli addTo(MureCli cli) {
+        return cli.with("PATH", directory + ":" + System.getenv("PATH"));
+    }
+
+    /** Returns the processes that serve open connections. */
+    public List<ProcessHandle> sessions() {
+        return sshd.descendants().toList();
+    }
+
+    public long logins() throws IOException {
+        return countInLog("Accepted publickey");
+    }
+
+    Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    void trustHostKey(String key) throws IOException {
+        Files.writeString(file("known_hosts"), "[127.0.0.1]:" + port + " " + Files.readString(file(key + ".pub")));
+    }
+
+    private long countInLog(String text) throws IOException {
+        return Files.readAllLines(file("log")).stream().filter(line -> line.startsWith(text)).count();
+    }
+
+    /** Ends all connections, and refuses new ones. */
+    public void stop() {
+        List<ProcessHandle> open = sessions();
+        sshd.destroyForcibly().onExit().join();
+        open.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    @Override
+    public void close() {
+        stop();
+    }
+}

@@ -61,6 +61,14 @@ test('a log is cut only if a task has filled the tail with existing lines', () =
   assert.deepEqual([log.isCut(2), log.isCut(3)], [true, false]);
 });
 
+test('a stream that starts at a time needs only the later positions', () => {
+  const log = new LogBuffer();
+  const positions = { old: { at: '2025-12-31T23:00:00Z' }, unmatched: {}, recent: { at: AT, number: 1 } };
+  for (const [taskId, caughtUp] of Object.entries(positions)) log.append({ ...source(taskId), log: { taskId, log: { caughtUp } } });
+  log.forgetPositionsBefore('2026-01-01T00:00:01.000Z');
+  assert.deepEqual(log.received(), [{ taskId: 'recent', position: positions.recent }]);
+});
+
 test('a run stays selected after it has left the list', () => {
   /** @type {v1.ScheduledRunJson[]} */
   const runs = [

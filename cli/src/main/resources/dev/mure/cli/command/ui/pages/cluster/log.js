@@ -28,6 +28,13 @@ export class LogBuffer {
     return [...this.lines.filter((line) => !line.isError), ...this.#notes.values()];
   }
 
+  /** A stream that starts at a time repeats no line of the tasks whose position is older. @param {string} since */
+  forgetPositionsBefore(since) {
+    for (const task of this.#tasks.values()) {
+      if (fullTimestamp(task.position?.at) < fullTimestamp(since)) task.position = undefined;
+    }
+  }
+
   /** True if a task may have lines before the last ones that were requested. @param {number} tail */
   isCut(tail) {
     return [...this.#tasks.values()].some(({ backlog, count }) => (backlog ?? count) >= tail);

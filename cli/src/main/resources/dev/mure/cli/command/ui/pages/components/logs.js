@@ -119,7 +119,14 @@ function useLog(selector, liveTail, period, grep, run) {
           const ended = follow || period !== 'Live';
           render({ searched: true, ended, error: undefined });
           follow = true;
-          if (!ended) unsubscribe = read();
+          if (ended) return;
+          if (!run) {
+            // Otherwise the nodes would search all saved logs again, and a job may have thousands.
+            const since = new Date(wallNow() - HOUR_MS).toISOString();
+            request = { ...request, range: { ...request.range, since } };
+            log.forgetPositionsBefore(since);
+          }
+          unsubscribe = read();
         },
         onError(error) {
           const older = forOlderManager(request, error, run);

@@ -5,22 +5,19 @@ import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Liveness;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
+import dev.mure.client.transport.StreamMonitor;
 import dev.mure.v1.Answerer;
+import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.MethodOptions;
 import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.RequestId;
-import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.UpdateServiceRequest;
-import dev.mure.v1.WatchClusterRequest;
-import dev.mure.v1.WatchClusterResponse;
-import dev.mure.v1.WatchEventsRequest;
-import dev.mure.v1.WatchEventsResponse;
-import dev.mure.v1.WatchServiceRequest;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -41,17 +38,19 @@ import org.jspecify.annotations.Nullable;
 /** Runs gRPC calls under the shared {@link Retries} policy. The schema determines which calls may be retried. */
 record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
 
-    /** An idle watch moves to the next manager, because a partitioned manager is as quiet as an idle cluster. */
-    private static final Duration WATCH_IDLE_TIMEOUT = Duration.ofSeconds(10);
     private static final long IMAGE_LOOKUP_SECONDS = 10;
     private static final Status NO_MANAGER = Status.UNAVAILABLE.withDescription("no manager is available");
     private static final Status OUTCOME_UNKNOWN =
             Status.UNKNOWN.withDescription("the change may or may not have been made: check before you retry");
     private static final Status UNTRUSTED = Status.UNAUTHENTICATED.withDescription("the client certificate is from"
             + " another cluster, or from before a root rotation: create a new one with 'mure swarm client-certificate'");
+    private static final Status PARTITIONED =
+            Status.UNAVAILABLE.withDescription("the manager has no leader, but another one has");
 
-    /** Matches no service. */
-    static final ListServicesRequest INDEX_REQUEST = ListServicesRequest.newBuilder().addIds("-").build();
+    static final ListServicesRequest INDEX_REQUEST = StreamMonitor.probe();
+    /** Needs no leader. */
+    static final ListServicesRequest PING_REQUEST =
+            INDEX_REQUEST.toBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
 
     static Deadline deadlineAfter(Duration time) {
         return Deadline.after(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);
@@ -175,33 +174,41 @@ record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
     private record OpenStream<R>(ManagerTransport.Responses<R> responses, @Nullable R first) {}
 
     /**
-     * Reads a server stream. An established watch resumes at the next manager until its deadline; other streams are
-     * retried only until their first message.
+     * Reads a server stream. An established watch or log resumes at another manager; other streams are retried only
+     * until their first message.
      *
      * @return the first message that satisfies {@code until}; empty if the stream ended before
      */
     <Q, R> Optional<R> read(MethodDescriptor<Q, R> method, Q request, Deadline deadline, Predicate<R> until) {
-        boolean resumable = retryEnabled && Watches.isWatch(request);
-        Q resumeRequest = request;
+        StreamPosition<Q> position = new StreamPosition<>(request);
+        boolean resumable = retryEnabled && position.isResumable();
+        Duration idleTimeout =
+                resumable && position.isWatch() ? StreamMonitor.WATCH_IDLE_TIMEOUT : ChronoUnit.FOREVER.getDuration();
         Retries<ManagerTransport> retries = managers.newRetries(timeout);
         Deadline openDeadline = deadlineAfter(timeout);
         while (true) {
-            OpenStream<R> stream = open(method, resumeRequest, retries, openDeadline, deadline);
-            openDeadline = deadline;
+            OpenStream<R> stream = open(method, position, retries, openDeadline, deadline);
             retries.onMessage();
+            StreamMonitor<ManagerTransport> monitor = new StreamMonitor<>(retries, Failover::hasLeader);
+            boolean advanced = false;
             try (ManagerTransport.Responses<R> responses = stream.responses()) {
                 R response = stream.first();
-                Deadline idle = deadlineAfter(WATCH_IDLE_TIMEOUT);
                 while (true) {
-                    if (response == null || until.test(response)) {
-                        return Optional.ofNullable(response);
+                    if (response == null) {
+                        return Optional.empty();
                     }
-                    resumeRequest = Watches.resumeAfter(resumeRequest, response);
-                    if (!Watches.isStale(response)) {
-                        idle = deadlineAfter(WATCH_IDLE_TIMEOUT);
+                    Liveness liveness = Liveness.of(response);
+                    if (!liveness.heartbeat() && position.advance(response)) {
+                        advanced = true;
+                        if (until.test(response)) {
+                            return Optional.of(response);
+                        }
                     }
                     try {
-                        response = responses.next(resumable ? deadline.minimum(idle) : deadline);
+                        if (resumable && !monitor.onMessage(liveness)) {
+                            throw PARTITIONED.asRuntimeException();
+                        }
+                        response = responses.next(deadline.minimum(deadlineAfter(monitor.idleTimeout(idleTimeout))));
                     } catch (StatusRuntimeException e) {
                         if (!resumable || deadline.isExpired() || !retries.shouldRetry(Failures.kind(e))) {
                             throw e;
@@ -210,21 +217,40 @@ record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
                     }
                 }
             }
+            if (position.isFollowing()) {
+                openDeadline = deadline;
+            } else if (advanced) {
+                openDeadline = deadlineAfter(timeout);
+            }
         }
     }
 
-    private <Q, R> OpenStream<R> open(MethodDescriptor<Q, R> method, Q request, Retries<ManagerTransport> retries,
-            Deadline openDeadline, Deadline streamDeadline) {
+    private static boolean hasLeader(ManagerTransport manager) {
+        try {
+            manager.call(ControlGrpc.getListServicesMethod(), INDEX_REQUEST,
+                    deadlineAfter(StreamMonitor.PROBE_TIMEOUT));
+            return true;
+        } catch (StatusRuntimeException e) {
+            return false;
+        }
+    }
+
+    private <Q, R> OpenStream<R> open(MethodDescriptor<Q, R> method, StreamPosition<Q> position,
+            Retries<ManagerTransport> retries, Deadline openDeadline, Deadline streamDeadline) {
         Status exhausted = openDeadline.isBefore(streamDeadline)
                 ? NO_MANAGER
                 : Status.DEADLINE_EXCEEDED.withDescription("timed out");
+        boolean resumable = retryEnabled && position.isResumable();
         return run(retries, retryEnabled, openDeadline.minimum(streamDeadline), exhausted,
                 (manager, attemptDeadline, isRetry) -> {
-                    ManagerTransport.Responses<R> responses = manager.open(method, request);
+                    if (resumable && !position.isWatch()) {
+                        // The first message of a log has no deadline, because an older manager may have none to send.
+                        manager.call(ControlGrpc.getListServicesMethod(), PING_REQUEST, attemptDeadline);
+                    }
+                    ManagerTransport.Responses<R> responses = manager.open(method, position.request(), resumable);
                     try {
-                        // Only watches send their first message immediately.
                         return new OpenStream<>(responses,
-                                responses.next(Watches.isWatch(request) ? attemptDeadline : streamDeadline));
+                                responses.next(position.isWatch() ? attemptDeadline : streamDeadline));
                     } catch (RuntimeException e) {
                         responses.close();
                         throw e;
@@ -259,41 +285,6 @@ record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
             return status.withCause(last).withDescription(status.getDescription() + byManager.entrySet().stream()
                     .map(failure -> failure.getKey() + ": " + Failures.reason(failure.getValue()))
                     .collect(Collectors.joining("; ", " (", ")"))).asRuntimeException();
-        }
-    }
-
-    /** The streams that can resume at any manager, either from a state index or with a full snapshot. */
-    private static final class Watches {
-
-        static boolean isWatch(Object request) {
-            return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest
-                    || request instanceof WatchClusterRequest;
-        }
-
-        /** True if the manager reports that it has no leader. Another manager may have one. */
-        static boolean isStale(Object response) {
-            return (response instanceof WatchClusterResponse cluster && cluster.getStale())
-                    || (response instanceof WatchEventsResponse events && events.getStale())
-                    || (response instanceof ServiceProgress progress && progress.getStale());
-        }
-
-        /** Returns the request that resumes the stream after a response. */
-        @SuppressWarnings("unchecked") // A builder builds its own type.
-        static <Q> Q resumeAfter(Q request, Object response) {
-            if (request instanceof WatchServiceRequest watch && response instanceof ServiceProgress progress
-                    && progress.hasService()) {
-                // Resume by id, because the name may belong to another service by then.
-                WatchServiceRequest.Builder resumed =
-                        watch.toBuilder().setService(progress.getService().getId()).setMinIndex(progress.getIndex());
-                if (progress.getService().getOutcome().hasGoal()) {
-                    resumed.setGoal(progress.getService().getOutcome().getGoal());
-                }
-                return (Q) resumed.build();
-            }
-            if (request instanceof WatchEventsRequest watch && response instanceof WatchEventsResponse events) {
-                return (Q) watch.toBuilder().setAfterIndex(events.getIndex()).build();
-            }
-            return request;
         }
     }
 }

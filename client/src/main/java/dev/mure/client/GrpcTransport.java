@@ -1,18 +1,22 @@
 package dev.mure.client;
 
+import dev.mure.client.transport.StreamMonitor;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.NameResolverRegistry;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -86,9 +90,14 @@ final class GrpcTransport implements ManagerTransport {
     }
 
     @Override
-    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request) {
-        BlockingClientCall<Q, R> call =
-                ClientCalls.blockingV2ServerStreamingCall(channel(), method, CallOptions.DEFAULT, request);
+    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request, boolean heartbeats) {
+        Metadata headers = new Metadata();
+        if (heartbeats) {
+            headers.put(Metadata.Key.of(StreamMonitor.HEARTBEATS_HEADER, Metadata.ASCII_STRING_MARSHALLER), "true");
+        }
+        BlockingClientCall<Q, R> call = ClientCalls.blockingV2ServerStreamingCall(
+                ClientInterceptors.intercept(channel(), MetadataUtils.newAttachHeadersInterceptor(headers)), method,
+                CallOptions.DEFAULT, request);
         return new Responses<>() {
             @Override
             public @Nullable R next(Deadline deadline) {

@@ -16,8 +16,12 @@ interface ManagerTransport extends AutoCloseable {
     /** Calls a unary method. */
     <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline deadline);
 
-    /** Calls a server-streaming method. */
-    <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request);
+    /**
+     * Calls a server-streaming method.
+     *
+     * @param heartbeats true to ask for heartbeats, which arrive among the messages
+     */
+    <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request, boolean heartbeats);
 
     /** Creates a call of a bidirectional method. */
     <Q, R> ClientCall<Q, R> duplex(MethodDescriptor<Q, R> method, CallOptions options);

@@ -30,14 +30,14 @@ final class SocketTransport implements ManagerTransport {
 
     @Override
     public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline deadline) {
-        try (Responses<R> responses = open(method, request)) {
+        try (Responses<R> responses = open(method, request, false)) {
             return Objects.requireNonNull(responses.next(deadline));
         }
     }
 
     @Override
-    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request) {
-        return new Exchange<>(method, request);
+    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request, boolean heartbeats) {
+        return new Exchange<>(method, request, heartbeats);
     }
 
     @Override
@@ -62,11 +62,13 @@ final class SocketTransport implements ManagerTransport {
     private final class Exchange<Q, R> implements Responses<R> {
         private final MethodDescriptor<Q, R> method;
         private final Q request;
+        private final boolean heartbeats;
         private @Nullable ConnectCall call;
 
-        Exchange(MethodDescriptor<Q, R> method, Q request) {
+        Exchange(MethodDescriptor<Q, R> method, Q request, boolean heartbeats) {
             this.method = method;
             this.request = request;
+            this.heartbeats = heartbeats;
         }
 
         @Override
@@ -98,9 +100,12 @@ final class SocketTransport implements ManagerTransport {
             if (closed) {
                 throw Failures.closed();
             }
-            return method.getType().serverSendsOneMessage()
-                    ? started.unary(ConnectCall.PROTO, message, Math.max(1, timeout.toMillis()))
-                    : started.startStream(ConnectCall.PROTO, message).next(Failover.remaining(deadline));
+            if (method.getType().serverSendsOneMessage()) {
+                return started.unary(ConnectCall.PROTO, message, Math.max(1, timeout.toMillis()));
+            }
+            return (heartbeats
+                    ? started.startMonitoredStream(ConnectCall.PROTO, message)
+                    : started.startStream(ConnectCall.PROTO, message)).next(Failover.remaining(deadline));
         }
 
         @Override

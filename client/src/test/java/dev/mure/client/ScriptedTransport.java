@@ -33,13 +33,13 @@ final class ScriptedTransport implements ManagerTransport {
     @Override
     @SuppressWarnings("unchecked")
     public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline deadline) {
-        return Failover.INDEX_REQUEST.equals(request)
+        return Failover.INDEX_REQUEST.equals(request) || Failover.PING_REQUEST.equals(request)
                 ? (R) ListServicesResponse.newBuilder().setIndex(INDEX).build()
-                : Objects.requireNonNull(open(method, request).next(deadline));
+                : Objects.requireNonNull(open(method, request, false).next(deadline));
     }
 
     @Override
-    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request) {
+    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request, boolean heartbeats) {
         requests.add(request);
         return new Responses<>() {
             @Override

@@ -10,6 +10,7 @@ import dev.mure.manager.api.control.ExplainCalls;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.ManagerObserver;
 import dev.mure.manager.api.control.StreamCalls;
+import dev.mure.manager.api.control.StreamHeartbeats;
 import dev.mure.manager.api.control.importing.ImportCalls;
 import dev.mure.manager.api.control.node.LeaveActions;
 import dev.mure.manager.api.control.node.LeaveSwarm;
@@ -293,7 +294,8 @@ final class ManagerServer {
                 new LostHistoryCalls(cluster.decisions, state, cluster.leader, cluster.quorum, member.histories(),
                         agents.divergenceReports),
                 new ExplainCalls(cluster.reads, state::nowMillis, cluster.observer, agents.queries));
-        return ServerInterceptors.intercept(withForwarding(methods), new RequestLimits());
+        return ServerInterceptors.intercept(withForwarding(methods), new RequestLimits(),
+                new StreamHeartbeats(cluster.quorum));
     }
 
     /** Builds the service that the other managers call. */

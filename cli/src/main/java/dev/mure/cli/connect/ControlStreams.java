@@ -8,6 +8,7 @@ import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.client.transport.RpcException;
+import dev.mure.client.transport.StreamMonitor;
 import dev.mure.client.transport.UnreachableException;
 import dev.mure.features.MethodRules;
 import java.io.IOException;
@@ -20,14 +21,19 @@ import java.util.function.Supplier;
  * {@code prototype} is the default instance of the response type.
  */
 public final class ControlStreams {
-    /** An idle stream is reopened, because a manager that disappears sends no notice. */
-    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
+    /** For a log without heartbeats. It is reopened, because a manager that disappears sends no notice. */
+    private static final Duration LOG_IDLE_TIMEOUT = Duration.ofMinutes(1);
     private static final RetryBudget FOLLOW_BUDGET = RetryBudget.waitForReady(Duration.ofMinutes(2));
 
     private final ControlClient client;
 
     ControlStreams(ControlClient client) {
         this.client = client;
+    }
+
+    /** Returns the time that a stream may be idle at a manager that sends no heartbeats. */
+    public static Duration idleTimeout(String method) {
+        return method.startsWith("Watch") ? StreamMonitor.WATCH_IDLE_TIMEOUT : LOG_IDLE_TIMEOUT;
     }
 
     /**
@@ -40,26 +46,33 @@ public final class ControlStreams {
             throws IOException {
         return MessageStream.of(
                 start(MethodRules.methodOf(request), ConnectCall.PROTO, request.toByteString(), retries),
-                prototype);
+                retries, prototype);
     }
 
     /**
      * Reads a server stream to its end, and resumes it at the next manager whenever it breaks.
      *
      * @param request called for each attempt; requests only what has not been received yet
+     * @param warnings receives a line when a manager has become silent
      */
-    public <R extends Message> void follow(Supplier<? extends Message> request, R prototype, Consumer<R> consumer) {
+    public <R extends Message> void follow(Supplier<? extends Message> request, R prototype, Consumer<R> consumer,
+            Consumer<String> warnings) {
         // Fails fast only if there is no manager from the start.
         Retries<Endpoint> retries = client.newRetries(FOLLOW_BUDGET.withUnreachableTimeout(Duration.ZERO));
         while (true) {
-            try (MessageStream<R> stream = open(request.get(), prototype, retries)) {
-                for (R message = stream.next(IDLE_TIMEOUT); message != null; message = stream.next(IDLE_TIMEOUT)) {
+            Message next = request.get();
+            Duration idleTimeout = idleTimeout(MethodRules.methodOf(next));
+            try (MessageStream<R> stream = open(next, prototype, retries)) {
+                retries.setBudget(FOLLOW_BUDGET);
+                for (R message = stream.next(idleTimeout); message != null; message = stream.next(idleTimeout)) {
                     consumer.accept(message);
                     retries.onMessage();
-                    retries.setBudget(FOLLOW_BUDGET);
                 }
                 return;
             } catch (IOException e) {
+                if (e instanceof MessageStream.SilentManagerException) {
+                    warnings.accept("manager at " + retries.manager() + ": " + e.getMessage() + "; reconnecting");
+                }
                 if (!retries.shouldRetry(FailureKind.of(e))) {
                     throw client.unreachable(
                             e instanceof UnreachableException ? client.describe(e) : String.valueOf(e.getMessage()));
@@ -78,8 +91,8 @@ public final class ControlStreams {
         if (skipPreferred) {
             retries.restartAtNextManager();
         }
-        return untilOpen(retries, () -> new MessageStream<>(
-                start(method, ConnectCall.JSON, ByteString.copyFrom(json), retries), bytes -> bytes));
+        return untilOpen(retries, () -> MessageStream
+                .ofJson(start(method, ConnectCall.JSON, ByteString.copyFrom(json), retries), retries));
     }
 
     /** Opens a bidirectional stream and sends its first message. It is never resumed: its input cannot be replayed. */
@@ -95,7 +108,7 @@ public final class ControlStreams {
                 ConnectCall.connect(retries.manager(), MethodRules.methodOf(first), retries.attemptTimeout());
         try {
             call.startDuplex().send(first.toByteString());
-            return new DuplexStream<>(call, prototype);
+            return new DuplexStream<>(call, retries, prototype);
         } catch (IOException e) {
             call.close();
             throw ControlApiException.requireRetryable(e);
@@ -105,7 +118,8 @@ public final class ControlStreams {
     private static ConnectCall start(String method, String codec, ByteString request, Retries<Endpoint> retries)
             throws IOException {
         try {
-            return ConnectCall.connect(retries.manager(), method, retries.attemptTimeout()).startStream(codec, request);
+            return ConnectCall.connect(retries.manager(), method, retries.attemptTimeout())
+                    .startMonitoredStream(codec, request);
         } catch (IOException e) {
             throw ControlApiException.requireRetryable(e);
         }

@@ -3,6 +3,7 @@ package dev.mure.cli.connect;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import dev.mure.client.transport.ConnectCall;
+import dev.mure.client.transport.Retries;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,9 +23,9 @@ public final class DuplexStream<R extends Message> implements Closeable {
     private final MessageStream<R> responses;
     private final Thread pinger;
 
-    DuplexStream(ConnectCall call, R prototype) {
+    DuplexStream(ConnectCall call, Retries<Endpoint> retries, R prototype) {
         this.call = call;
-        this.responses = MessageStream.of(call, prototype);
+        this.responses = MessageStream.of(call, retries, prototype);
         this.pinger = Thread.ofVirtual().name("mure-ping").start(this::sendPings);
     }
 

@@ -10,6 +10,7 @@ import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.StreamMonitor;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateOutcome;
@@ -27,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * next manager and requests a state at least as new as the last one seen, so that the loss of a leader is transparent.
  */
 public final class ServiceWatchSource implements ProgressSource {
-    /** A stream that is idle for longer than this is reopened. A new stream sends its first message immediately. */
-    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
-
     private final ControlClient client;
     private final String service;
     private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(16);
@@ -103,7 +101,7 @@ public final class ServiceWatchSource implements ProgressSource {
                 client.streams().open(request, ServiceProgress.getDefaultInstance(), retries)) {
             currentStream = stream;
             while (true) {
-                ServiceProgress progress = stream.next(IDLE_TIMEOUT);
+                ServiceProgress progress = stream.next(StreamMonitor.WATCH_IDLE_TIMEOUT);
                 if (progress == null) {
                     // Either the service was removed or this manager is shutting down. The retry reveals which.
                     throw new EOFException("the stream ended");

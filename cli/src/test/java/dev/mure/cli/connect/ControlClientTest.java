@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,7 +99,7 @@ class ControlClientTest {
 
         client(dying.address(), alive.address()).streams().follow(
                 () -> WatchEventsRequest.newBuilder().setAfterIndex(received.size()).build(),
-                WatchEventsResponse.getDefaultInstance(), received::add);
+                WatchEventsResponse.getDefaultInstance(), received::add, Assertions::fail);
 
         assertThat(received).containsExactly(first, second);
         assertThat(alive.requests().getFirst().body().substring(5))

@@ -22,6 +22,7 @@ public final class ConnectCall implements Closeable {
     /** The codec for JSON messages. */
     public static final String JSON = "json";
 
+    private static final int SLICE_BYTES = 16 << 10;
     private static final int COMPRESSED = 1;
     private static final int END_OF_STREAM = 2;
     /** Mure's extension: a keep-alive on a bidirectional stream. */
@@ -70,6 +71,12 @@ public final class ConnectCall implements Closeable {
         return start(streamRequest(method, codec, message), 200, "application/connect+" + codec);
     }
 
+    /** Like {@link #startStream}, for a caller with a {@link StreamMonitor}: asks for heartbeats. */
+    public ConnectCall startMonitoredStream(String codec, ByteString message) throws IOException {
+        return start(streamRequest(method, codec, message).withHeader(StreamMonitor.HEARTBEATS_HEADER, "true"), 200,
+                "application/connect+" + codec);
+    }
+
     /** Starts a bidirectional call by upgrading the connection. Closes the connection if that fails. */
     public ConnectCall startDuplex() throws IOException {
         return start(HttpConnection.Request.post(PATH_PREFIX + method)
@@ -112,19 +119,18 @@ public final class ConnectCall implements Closeable {
     /**
      * Reads the next message of a stream. Returns null once the stream has completed successfully.
      *
-     * @param idleTimeout maximum time without a message or a ping; the stream is unusable after it expires
+     * @param idleTimeout maximum time without data; the stream is unusable after it expires
      */
     public @Nullable ByteString next(Duration idleTimeout) throws IOException {
         try {
             while (true) {
-                connection.setTimeout(idleTimeout);
-                ByteBuffer envelope = ByteBuffer.wrap(readFully(ENVELOPE_BYTES));
+                ByteBuffer envelope = readFully(ENVELOPE_BYTES, idleTimeout).asReadOnlyByteBuffer();
                 int flags = envelope.get();
                 int length = envelope.getInt();
                 if ((flags & COMPRESSED) != 0 || length < 0 || length > HttpConnection.MAX_BODY_BYTES) {
                     throw new IOException("malformed message envelope");
                 }
-                ByteString message = ByteString.copyFrom(readFully(length));
+                ByteString message = readFully(length, idleTimeout);
                 if ((flags & END_OF_STREAM) != 0) {
                     RpcException error = RpcException.ofEndOfStream(message.toStringUtf8());
                     if (error != null) {
@@ -142,11 +148,16 @@ public final class ConnectCall implements Closeable {
         }
     }
 
-    private byte[] readFully(int length) throws IOException {
-        // readNBytes allocates as data arrives, so a bogus length costs no memory.
-        byte[] bytes = connection.body().readNBytes(length);
-        if (bytes.length < length) {
-            throw new EOFException("the stream ended unexpectedly");
+    /** Reads in slices, so that a large message may be slow, and a bogus length costs no memory. */
+    private ByteString readFully(int length, Duration idleTimeout) throws IOException {
+        ByteString bytes = ByteString.EMPTY;
+        while (bytes.size() < length) {
+            connection.setTimeout(idleTimeout);
+            byte[] slice = connection.body().readNBytes(Math.min(length - bytes.size(), SLICE_BYTES));
+            if (slice.length == 0) {
+                throw new EOFException("the stream ended unexpectedly");
+            }
+            bytes = bytes.concat(ByteString.copyFrom(slice));
         }
         return bytes;
     }

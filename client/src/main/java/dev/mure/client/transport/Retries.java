@@ -58,6 +58,14 @@ public final class Retries<M> {
         return managers.all().get(index);
     }
 
+    ManagerRing<M> managers() {
+        return managers;
+    }
+
+    int index() {
+        return index;
+    }
+
     /** Returns the timeout of the current attempt, which is always positive. */
     public Duration attemptTimeout() {
         long remaining = remainingNanos();
@@ -112,9 +120,10 @@ public final class Retries<M> {
         return remainingNanos() > 0;
     }
 
-    /** Moves to the next manager with a fresh budget, for example because the current one sends stale data. */
+    /** Moves to another manager with a fresh budget: the preferred one, or else the next. */
     public void restartAtNextManager() {
-        index = managers.skip(index);
+        managers.skip(index);
+        index = managers.preferredIndex();
         reset();
     }
 

@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
  * selector costs more start-up time than this thread.
  */
 final class Watchdog implements Runnable {
+    /** A wake-up that is later than this means that the process was suspended. */
+    private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final SocketChannel channel;
     private long deadline;
     private long nextWakeUp;
@@ -80,6 +83,10 @@ final class Watchdog implements Runnable {
             }
             nextWakeUp = deadline;
             TimeUnit.NANOSECONDS.timedWait(this, remaining);
+            if (System.nanoTime() - deadline > SUSPENSION_NANOS && deadline == nextWakeUp) {
+                // The reader has not seen the data that has arrived meanwhile.
+                deadline = System.nanoTime() + SUSPENSION_NANOS;
+            }
         }
         running = false;
         return false;

@@ -1,7 +1,7 @@
 /**
  * The client stack shared by the CLI, the client library and the lab: one HTTP/1.1 codec, the Connect protocol on top
- * of it, one retry policy, and the assembly of {@code WatchCluster}. Programs should use
- * {@code dev.mure.client.MureClient} instead.
+ * of it, one retry policy, the monitoring and resumption of streams, and the assembly of {@code WatchCluster}.
+ * Programs should use {@code dev.mure.client.MureClient} instead.
  *
  * <p>
  * The CLI has no gRPC on its class path and loads these classes for every command. They must not use gRPC, Netty,

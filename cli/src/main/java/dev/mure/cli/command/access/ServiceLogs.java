@@ -4,22 +4,15 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.LogResumption;
 import dev.mure.features.LogMatcher;
 import dev.mure.features.ProtoTime;
-import dev.mure.v1.LogLine;
-import dev.mure.v1.LogLines;
-import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
-import dev.mure.v1.ReadLog;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ReadLogsResponse;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.function.Consumer;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure service logs} and {@code mure stack logs}: prints the output of tasks on all nodes. */
@@ -97,8 +90,12 @@ public final class ServiceLogs implements Command {
                 new LogPrinter.Style(flags.isSet("--raw"), flags.isSet("--timestamps"), flags.isSet("--details"),
                         !flags.isSet("--no-task-ids"), flags.isSet("--no-trunc"), !flags.isSet("--no-resolve")));
         invocation.client().requireAllManagersSupport(request.build());
-        new LogReader(invocation.client(), request.build())
-                .read(response -> print(response, printer, invocation));
+        LogResumption resumption = new LogResumption(request.build());
+        invocation.client().streams().follow(resumption::request, ReadLogsResponse.getDefaultInstance(), response -> {
+            if (resumption.advance(response)) {
+                print(response, printer, invocation);
+            }
+        }, warning -> print(ReadLogsResponse.newBuilder().setTrouble(warning).build(), printer, invocation));
         printer.endLine();
         return ExitCode.OK;
     }
@@ -149,47 +146,6 @@ public final class ServiceLogs implements Command {
             }
             case KIND_NOT_SET -> {
                 // Ignore response kinds from a newer manager.
-            }
-        }
-    }
-
-    /**
-     * Reads logs through any available manager. If the manager is lost, resumes at the next one without gaps or duplicate
-     * lines.
-     */
-    private static final class LogReader {
-        private final ControlClient client;
-        private final ReadLogsRequest request;
-        private final Map<String, LogPosition> received = new LinkedHashMap<>();
-
-        LogReader(ControlClient client, ReadLogsRequest request) {
-            this.client = client;
-            this.request = request;
-        }
-
-        /** Delivers every response to the consumer until the stream ends. */
-        void read(Consumer<ReadLogsResponse> consumer) {
-            client.streams().follow(this::nextRequest, ReadLogsResponse.getDefaultInstance(), response -> {
-                consumer.accept(response);
-                recordPosition(response);
-            });
-        }
-
-        private ReadLogsRequest nextRequest() {
-            ReadLogsRequest.Builder resumed = request.toBuilder();
-            received.forEach((task, position) -> resumed
-                    .addReceived(ReadLog.newBuilder().setTaskId(task).setPosition(position)));
-            return resumed.build();
-        }
-
-        private void recordPosition(ReadLogsResponse response) {
-            LogLines lines = response.getLog().getLog();
-            if (lines.hasCaughtUp()) {
-                received.put(response.getLog().getTaskId(), lines.getCaughtUp());
-            } else if (lines.getLinesCount() > 0) {
-                LogLine last = lines.getLines(lines.getLinesCount() - 1);
-                received.put(response.getLog().getTaskId(),
-                        LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build());
             }
         }
     }

@@ -69,7 +69,7 @@ public final class EventsCommand implements Command {
                 response -> {
                     warnings.onResponse(response);
                     print(response, formatter, invocation, request);
-                });
+                }, warning -> invocation.warn(List.of(warning)));
         warnings.onEnd();
         return ExitCode.OK;
     }
@@ -117,7 +117,7 @@ public final class EventsCommand implements Command {
     /** Warns if the output is incomplete. */
     private static final class Warnings {
         /** With a keep-alive every five seconds, this many outlast an election. */
-        private static final int STALE_KEEP_ALIVES = 4;
+        private static final int STALE_KEEP_ALIVES = 2;
         private static final String STALE = "the manager has no leader, so newer events may be missing:"
                 + " see 'mure swarm status', or use another manager";
 

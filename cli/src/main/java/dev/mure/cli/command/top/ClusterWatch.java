@@ -12,6 +12,7 @@ import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RpcException;
+import dev.mure.client.transport.StreamMonitor;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -19,16 +20,10 @@ import dev.mure.v1.WatchClusterRequest;
 import dev.mure.v1.WatchClusterResponse;
 import java.io.EOFException;
 import java.io.IOException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Streams successive states of the cluster from any available manager. Not thread-safe. */
 final class ClusterWatch implements AutoCloseable {
-
-    /** Managers send a message at least every 2 s. */
-    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(6);
-    /** A manager without a leader for this many messages may be partitioned from managers that have one. */
-    private static final int MAX_STALE_MESSAGES = 3;
 
     static final ClusterSnapshot EMPTY = ClusterSnapshot.empty(NaturalOrder::compare);
 
@@ -36,7 +31,6 @@ final class ClusterWatch implements AutoCloseable {
     private Retries<Endpoint> retries;
     private @Nullable MessageStream<WatchClusterResponse> stream;
     private ClusterSnapshot cluster = EMPTY;
-    private int staleMessages;
 
     ClusterWatch(ControlClient client) {
         this.client = client;
@@ -76,13 +70,10 @@ final class ClusterWatch implements AutoCloseable {
      * @throws ControlApiException if trying another manager cannot help
      */
     ClusterSnapshot next() throws IOException {
-        if (staleMessages >= MAX_STALE_MESSAGES && client.managerCount() > 1) {
-            failOver();
-        }
         try {
             return read();
         } catch (IOException e) {
-            failOver();
+            retries.restartAtNextManager();
             throw e instanceof RpcException error ? new IOException(new ControlApiException(error)) : e;
         }
     }
@@ -111,21 +102,14 @@ final class ClusterWatch implements AutoCloseable {
         ClusterSnapshot next = cluster;
         WatchClusterResponse update;
         do {
-            update = stream.next(IDLE_TIMEOUT);
+            update = stream.next(StreamMonitor.WATCH_IDLE_TIMEOUT);
             if (update == null) {
                 throw new EOFException("the manager ended the stream");
             }
             next = next.apply(update);
         } while (update.getMore());
         cluster = next;
-        staleMessages = update.getStale() ? staleMessages + 1 : 0;
         return next;
-    }
-
-    private void failOver() {
-        close();
-        staleMessages = 0;
-        retries.restartAtNextManager();
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlStreams;
 import dev.mure.cli.connect.MessageStream;
 import dev.mure.cli.process.CommandException;
 import dev.mure.client.transport.Code;
@@ -11,19 +12,12 @@ import dev.mure.client.transport.ConnectCall;
 import dev.mure.client.transport.RpcException;
 import dev.mure.v1.RequestId;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Proxies Control API calls to any manager that responds. Only the body of a request is forwarded. */
 final class ControlProxy {
-    /**
-     * Maximum idle time of a stream, needed because a peer that vanishes sends no notice. The page reopens a log stream
-     * that times out.
-     */
-    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
-
     private final ControlClient client;
 
     ControlProxy(ControlClient client) {
@@ -45,10 +39,10 @@ final class ControlProxy {
             return;
         }
         byte[] request = Arrays.copyOfRange(body, Math.min(ConnectCall.ENVELOPE_BYTES, body.length), body.length);
-        // Only the page can detect that its manager is unresponsive or partitioned from the others.
+        // The page asks for another manager if one keeps rejecting the call.
         boolean skipPreferred = !exchange.parameters("elsewhere").isEmpty();
         try (MessageStream<ByteString> stream = client.streams().proxy(method.getName(), request, skipPreferred)) {
-            exchange.stream(() -> next(stream), stream);
+            exchange.stream(() -> next(stream, method.getName()), stream);
         }
     }
 
@@ -59,15 +53,15 @@ final class ControlProxy {
     void warmUp() {
         try (MessageStream<ByteString> stream =
                 client.streams().proxy("WatchCluster", UiExchange.json(Map.of()), false)) {
-            byte[] _ = next(stream);
+            byte[] _ = next(stream, "WatchCluster");
         } catch (CommandException e) {
             // The page reports the error if it persists.
         }
     }
 
-    private static byte @Nullable [] next(MessageStream<ByteString> stream) {
+    private static byte @Nullable [] next(MessageStream<ByteString> stream, String method) {
         try {
-            ByteString message = stream.next(IDLE_TIMEOUT);
+            ByteString message = stream.next(ControlStreams.idleTimeout(method));
             return message == null ? null : message.toByteArray();
         } catch (IOException e) {
             throw new ControlApiException(Code.UNAVAILABLE, e instanceof RpcException

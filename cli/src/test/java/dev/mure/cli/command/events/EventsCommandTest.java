@@ -82,8 +82,8 @@ class EventsCommandTest extends TestWithManager {
     }
 
     @ParameterizedTest
-    @CsvSource({"gap ok, earlier events may be missing", "stale stale ok, ''", "ok stale, newer events may be missing",
-        "stale stale stale stale stale ok, newer events may be missing"})
+    @CsvSource({"gap ok, earlier events may be missing", "stale ok, ''", "ok stale, newer events may be missing",
+        "stale stale ok, newer events may be missing", "stale stale stale stale stale ok, newer events may be missing"})
     void warnsOfMissingEventsButNotOfAnElection(String responses, String warning) {
         manager.respond("WatchEvents", StubHttpManager.stream(Arrays.stream(responses.split(" "))
                 .map(kind -> WatchEventsResponse.newBuilder().setGap(kind.equals("gap"))

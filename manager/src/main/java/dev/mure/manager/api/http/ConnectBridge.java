@@ -7,11 +7,14 @@ import dev.mure.manager.api.common.MethodSchema;
 import dev.mure.manager.api.common.ResponseBudget;
 import dev.mure.manager.api.common.ResponseBudget.Reservation;
 import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.control.StreamHeartbeats;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import dev.mure.manager.state.limits.Limits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -20,6 +23,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -185,7 +189,7 @@ public final class ConnectBridge extends Handler.Abstract {
         Reservation reservation = budget.open(body);
         context.addListener(_ -> reservation.close(), Runnable::run);
         try {
-            Channel channel = inProcess.forCaller(authenticator.authenticate(request));
+            Channel channel = withHeartbeatHeader(inProcess.forCaller(authenticator.authenticate(request)), request);
             requireIdentityEncoding(request, "Connect-Content-Encoding");
             CallOptions options = callOptions(request);
             Message message = parse(codec.get(),
@@ -224,6 +228,13 @@ public final class ConnectBridge extends Handler.Abstract {
             context.cancel(null);
         }
         response.write(true, end, callback);
+    }
+
+    private static Channel withHeartbeatHeader(Channel channel, Request request) {
+        Metadata headers = new Metadata();
+        headers.put(StreamHeartbeats.HEADER,
+                Boolean.toString(request.getHeaders().contains(StreamHeartbeats.HEADER.name(), "true")));
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     private void send(ByteString message, ResponseBody body) throws IOException {

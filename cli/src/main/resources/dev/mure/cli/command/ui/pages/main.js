@@ -1,10 +1,11 @@
 // The entry point and the layout shared by all pages.
 /** @import { Action } from './actions/definitions.js' */
-/** @import { Outage } from './cluster/hooks.js' */
+/** @import { Outage } from './cluster/subscribe.js' */
 
 import { ActionDialog } from './actions/dialog.js';
 import { call, openSession, toCallError } from './cluster/api.js';
 import { AppContext, useQuery } from './cluster/hooks.js';
+import { CONNECTING, liveLabel } from './cluster/subscribe.js';
 import { Loading, NotFound } from './components/panels.js';
 import { KeyboardShortcuts } from './components/shortcuts.js';
 import { formatTime } from './format.js';
@@ -22,6 +23,15 @@ function LazyPage(route) {
   return error ? html`<${NotFound} title="This page failed to load." subtitle=${error.message} />` : html`<${Loading} />`;
 }
 
+/** Replaces everything on the screen, and so discards the data of the pages. @param {string} title @param {string} reason */
+const showRefusal = (title, reason) => render(html`<main><h1>${title}</h1><p class="subtitle">${reason}</p></main>`, document.body);
+
+/** @param {string} reason */
+function setDenial(reason) {
+  document.title = 'mure';
+  showRefusal('You have no access to this cluster.', `${reason}: restart 'mure ui' with a certificate that has access`);
+}
+
 /** @param {{context: string, flags: string[]}} session */
 function App({ context, flags }) {
   const route = useRoute();
@@ -34,7 +44,7 @@ function App({ context, flags }) {
     setQuery(result === location.hash ? '' : query);
     if (result) location.hash = result;
   }
-  const [outage, setOutage] = useState(/** @type {Outage | undefined} */ (undefined));
+  const [outage, setOutage] = useState(/** @type {Outage | undefined} */ (CONNECTING));
   const [dialog, setDialog] = useState(/** @type {{action: Action} | undefined} */ (undefined));
   /** @param {Action} action */
   const openDialog = (action) => setDialog({ action });
@@ -42,7 +52,7 @@ function App({ context, flags }) {
   const onDialogClosed = () => setDialog((current) => (current === dialog ? undefined : current));
   const caller = useQuery((signal) => call('GetCaller', {}, signal), []).data;
   const isAdmin = caller?.role === 'OPERATOR_ROLE_ADMIN';
-  const appContext = useMemo(() => ({ isAdmin, outage, setOutage, openDialog, flags }), [isAdmin, outage]);
+  const appContext = useMemo(() => ({ isAdmin, outage, setOutage, setDenial, openDialog, flags }), [isAdmin, outage]);
   const mainRef = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => {
     setQuery('');
@@ -68,16 +78,16 @@ function App({ context, flags }) {
           autocomplete="off" spellcheck=${false} value=${query}
           onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />
         ${caller && html`<span class="caller wide">${[caller.name, !isAdmin && 'read-only'].filter(Boolean).join(', ')}</span>`}
-        <span class="connection"><i class="dot ${outage ? 'waits' : 'runs'}" /><span>${outage ? 'not live' : 'live'}</span></span>
+        <span class="connection"><i class="dot ${outage ? 'waits' : 'runs'}" /><span>${liveLabel(outage)}</span></span>
       </header>
       <div role="status">
         ${
-          outage &&
+          outage?.reason &&
           html`<p class="outage"><b>${outage.reason}.</b>${' '}
             ${outage.snapshotTime && `Showing data from ${formatTime(outage.snapshotTime)}.`}</p>`
         }
       </div>
-      <main ref=${mainRef} tabindex="-1" class=${outage ? 'stale' : ''} onClick=${onClick}>
+      <main ref=${mainRef} tabindex="-1" class=${outage?.reason ? 'stale' : ''} onClick=${onClick}>
         ${keepsPage && html`<div hidden=${Boolean(query)}><${LazyPage} ...${route} /></div>`}
         ${(!route.kind || query) && html`<${Overview} query=${query} onOpen=${submitted ? openResult : undefined} />`}
       </main>
@@ -89,9 +99,6 @@ function App({ context, flags }) {
 try {
   render(html`<${App} ...${await openSession()} />`, document.body);
 } catch (cause) {
-  render(
-    html`<main><h1>The web UI requires its access key.</h1><p class="subtitle">${toCallError(cause).message}</p></main>`,
-    document.body,
-  );
+  showRefusal('The web UI requires its access key.', toCallError(cause).message);
   addEventListener('hashchange', () => location.reload());
 }

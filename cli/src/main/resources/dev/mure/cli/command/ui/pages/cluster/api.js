@@ -72,24 +72,26 @@ export async function call(method, request, signal) {
  * @template {v1.Method} M
  * @param {M} method @param {v1.Request<M>} request @param {AbortSignal} signal
  * @param {boolean} failover true to start with a manager other than the one that responded last
+ * @param {() => void} [onData] called whenever bytes arrive, pings included
  * @returns {AsyncGenerator<v1.Response<M>>}
  */
-export async function* stream(method, request, signal, failover) {
+export async function* stream(method, request, signal, failover, onData) {
   const json = new TextEncoder().encode(JSON.stringify(request));
   const prefix = new DataView(new ArrayBuffer(PREFIX_BYTES));
   prefix.setUint32(1, json.length);
   const path = `/mure.v1.Control/${method}${failover ? '?elsewhere=yes' : ''}`;
-  yield* readMessages(await post(path, new Blob([prefix, json]), signal));
+  yield* readMessages(await post(path, new Blob([prefix, json]), signal), onData);
 }
 
 /**
  * Parses a framed stream. Each message is prefixed with flags and its length; the last frame carries the status.
- * @param {Response} response
+ * @param {Response} response @param {() => void} [onData]
  */
-export async function* readMessages(response) {
+export async function* readMessages(response, onData) {
   const reader = response.body?.getReader();
   let buffer = new Uint8Array();
   for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) {
+    onData?.();
     const merged = new Uint8Array(buffer.length + chunk.value.length);
     merged.set(buffer);
     merged.set(chunk.value, buffer.length);

@@ -1,31 +1,25 @@
 // Hooks that provide cluster data to components.
 /** @import * as v1 from 'mure/v1' */
 /** @import { CallError } from './api.js' */
+/** @import { Outage } from './subscribe.js' */
 /** @import { TrafficHistory } from './traffic.js' */
 import { createContext, useContext, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
 import { call, STALE, toCallError } from './api.js';
-import { setClocks, wallNow } from './clock.js';
+import { setClocks } from './clock.js';
 import { applyClusterUpdate, applyServiceUpdate } from './snapshots.js';
 import { sleep, subscribe, whenVisible } from './subscribe.js';
 import { addTraffic, TRAFFIC_INTERVAL_MS } from './traffic.js';
 
-/** Shorter outages are not shown: a leader election takes less time and is not worth reporting. */
-const OUTAGE_GRACE_MS = 2000;
-/** Three times the interval of the managers' keep-alive messages. */
-const IDLE_TIMEOUT_MS = 6000;
-/** Time without a leader before failing over: the current manager may be partitioned from the others. */
-const NO_LEADER_TIMEOUT_MS = 5000;
 const MIN_QUERY_INTERVAL_MS = 1000;
 const DOMAINS_INTERVAL_MS = 5000;
 const VOLUMES_INTERVAL_MS = 2000;
 
-/** @typedef {{reason: string, snapshotTime?: number}} Outage `snapshotTime` is the wall time of the last up-to-date snapshot, if any */
-
 /**
  * @typedef {object} AppContextValue
  * @property {boolean} isAdmin
- * @property {Outage} [outage]
+ * @property {Outage} [outage] also set until the first stream has connected
  * @property {(outage: Outage | undefined) => void} setOutage
+ * @property {(reason: string) => void} setDenial replaces the page, for a user who may no longer see it
  * @property {(action: import('../actions/definitions.js').Action) => void} openDialog opens the action's dialog
  * @property {string[]} flags the CLI flags that connect a command to the same managers
  */
@@ -40,51 +34,27 @@ export const AppContext = createContext(/** @type {AppContextValue} */ ({}));
  * @param {(previous: Snapshot | undefined, message: v1.Response<M>) => Snapshot} reduce
  */
 function useSnapshot(method, request, reduce) {
-  const { setOutage } = useContext(AppContext);
+  const { setOutage, setDenial } = useContext(AppContext);
   const [state, setState] = useState(/** @type {{snapshot?: Snapshot, notFound?: string}} */ ({}));
   // A layout effect, so that the request does not wait for the first paint.
   useLayoutEffect(() => {
     /** @type {Snapshot | undefined} */
     let snapshot;
-    /** @type {number | undefined} */
-    let snapshotTime;
-    let openedAt = 0;
-    let outageStartedAt = 0;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    let timer;
-    /** @param {string | undefined} reason */
-    const reportOutage = (reason) => {
-      clearTimeout(timer);
-      outageStartedAt = reason ? outageStartedAt || performance.now() : 0;
-      if (reason) timer = setTimeout(() => setOutage({ reason, snapshotTime }), outageStartedAt + OUTAGE_GRACE_MS - performance.now());
-      else setOutage(undefined);
-    };
-    const unsubscribe = subscribe(method, {
-      idleTimeout: IDLE_TIMEOUT_MS,
-      request() {
-        openedAt = performance.now();
-        return request;
-      },
+    return subscribe(method, {
+      request: () => request,
       onMessage(message) {
         /** @type {v1.WatchClusterResponseJson | v1.ServiceProgressJson} */
-        const { more, stale, staleness, clockMillis, now } = message;
+        const { more, clockMillis, now } = message;
         setClocks({ clockMillis, now });
         snapshot = reduce(snapshot, message);
         if (!more) setState({ snapshot });
-        snapshotTime = stale ? Date.parse(staleness?.noLeaderSince ?? '') || snapshotTime : wallNow();
-        reportOutage(stale ? staleness?.reason || 'the cluster has no leader' : undefined);
-        return stale && performance.now() - Math.max(openedAt, outageStartedAt) > NO_LEADER_TIMEOUT_MS && 'failover';
       },
       onError({ code, message }) {
         if (code === 'not_found') setState({ notFound: message });
-        if (code === 'unimplemented') reportOutage('the web UI requires a newer manager version');
-        else reportOutage(code === 'not_found' ? undefined : message);
+        if (code === 'permission_denied') setDenial(message);
       },
+      onOutage: setOutage,
     });
-    return () => {
-      unsubscribe();
-      clearTimeout(timer);
-    };
   }, [JSON.stringify(request)]);
   return state;
 }

@@ -45,6 +45,14 @@ export class LogBuffer {
     return [...this.#tasks].flatMap(([taskId, { position }]) => (position ? [{ taskId, position }] : []));
   }
 
+  /**
+   * Returns the range for a resumed stream. Its tail applies to tasks without a position, and would cut off one that began meanwhile.
+   * @param {v1.LogRangeJson} range
+   */
+  resumedRange(range) {
+    return range.follow && this.received().length ? { ...range, tail: MAX_LINES } : range;
+  }
+
   /** @param {v1.ReadLogsResponseJson} message */
   append(message) {
     for (const line of this.decode(message)) {
@@ -59,7 +67,7 @@ export class LogBuffer {
       const name = `${source.serviceName}${source.slot ? `.${source.slot}` : ''}@${source.nodeName}`;
       this.#tasks.set(source.taskId, { name, decoder: new TextDecoder(), order: '', count: 0 });
     }
-    if (trouble) {
+    if (trouble && !this.#notes.has(trouble)) {
       const note = { key: this.#nextKey++, order: this.lines.at(-1)?.order ?? '', source: 'mure', text: trouble, isError: true };
       this.lines.push(note);
       if (this.#notes.size < MAX_NOTES) this.#notes.set(trouble, note);

@@ -6,7 +6,7 @@ import { isUnknownField, stream } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { LogBuffer } from '../cluster/log.js';
 import { MAX_FILE_LINES } from '../cluster/logfile.js';
-import { subscribe } from '../cluster/subscribe.js';
+import { CONNECTING, liveLabel, subscribe } from '../cluster/subscribe.js';
 import { joinNonEmpty, pluralize } from '../format.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
 import { LogContext } from './logcontext.js';
@@ -30,7 +30,7 @@ const PERIODS = {
 
 /** @typedef {keyof typeof PERIODS} Period */
 /** @typedef {{target?: string, stack?: string, revision?: string}} Selector */
-/** @typedef {{lines: Line[], isCut?: boolean, error?: string, searched?: boolean, ended?: boolean}} LogState */
+/** @typedef {{lines: Line[], isCut?: boolean, error?: string, searched?: boolean, ended?: boolean, label?: string}} LogState */
 
 /** @type {LogState} */
 const NO_LINES = { lines: [] };
@@ -110,11 +110,12 @@ function useLog(selector, liveTail, period, grep, run) {
     }
     const read = () =>
       subscribe('ReadLogs', {
-        request: () => ({ ...request, range: { ...request.range, follow }, received: log.received() }),
+        request: () => ({ ...request, range: log.resumedRange({ ...request.range, follow }), received: log.received() }),
         onMessage(message) {
           log.append(message);
           timer ??= setTimeout(() => render({ error: undefined }), RENDER_INTERVAL_MS);
         },
+        onOutage: (outage) => render({ label: liveLabel(outage) }),
         onEnd() {
           const ended = follow || period !== 'Live';
           render({ searched: true, ended, error: undefined });
@@ -183,7 +184,7 @@ export function Logs({ name, selector, taskCount, selectedTask, selectedRevision
   const source = selectedTask ? { target: selectedTask.id } : { ...selector, ...(selectedRevision && { revision: selectedRevision }) };
   const grep = useSettled(query);
   const liveTail = selectedTask || selectedRun ? MAX_VISIBLE_LINES : taskCount > 12 ? 5 : 50;
-  const { lines, isCut, error, searched, ended } = useLog(isShown ? source : undefined, liveTail, period, grep, selectedRun);
+  const { lines, isCut, error, searched, ended, label } = useLog(isShown ? source : undefined, liveTail, period, grep, selectedRun);
   useLayoutEffect(() => setFrozenLines(undefined), [period, grep]);
   const container = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => {
@@ -233,9 +234,9 @@ export function Logs({ name, selector, taskCount, selectedTask, selectedRevision
       onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
   const isSearch = !isLive || grep !== '';
   const isIncomplete = isSearch && lines.some((line) => line.isError);
-  const isEmpty = isSearch ? searched && visibleLines.every((line) => line.isError) : !visibleLines.length;
+  const isEmpty = isSearch ? searched && visibleLines.every((line) => line.isError) : !visibleLines.length && (ended || label === liveLabel(undefined));
   const status = joinNonEmpty([
-    isLive && !ended ? (frozenLines ? 'paused' : 'live') : 'saved',
+    isLive && !ended ? (frozenLines ? 'paused' : error ? 'not live' : (label ?? liveLabel(CONNECTING))) : 'saved',
     isCut && (isSearch || ended) && (grep ? 'the last matches' : 'the last lines'),
     isIncomplete && 'incomplete',
   ]);

@@ -2,7 +2,7 @@
 /** @import * as v1 from 'mure/v1' */
 
 import { useCluster } from '../cluster/hooks.js';
-import { subscribe } from '../cluster/subscribe.js';
+import { CONNECTING, liveLabel, subscribe } from '../cluster/subscribe.js';
 import { Changes, PageHeader, Panel } from '../components/panels.js';
 import { describeEvent, formatTime, pluralize } from '../format.js';
 import { html, useEffect, useState } from '../preact.js';
@@ -18,20 +18,17 @@ const DAY_FORMAT = new Intl.DateTimeFormat('en', { weekday: 'long', month: 'long
 
 function useEvents() {
   const [state, setState] = useState(/** @type {{events?: DescribedEvent[], error?: string}} */ ({}));
+  const [label, setLabel] = useState(liveLabel(CONNECTING));
   useEffect(() => {
     /** @type {DescribedEvent[]} */
     const events = [];
     let nextKey = 0;
-    let staleKeepAlives = 0;
     /** @type {string | undefined} */
     let afterIndex;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
     const unsubscribe = subscribe('WatchEvents', {
-      request() {
-        staleKeepAlives = 0;
-        return { since: '2000-01-01T00:00:00Z', afterIndex };
-      },
+      request: () => ({ since: '2000-01-01T00:00:00Z', afterIndex }),
       onMessage(message) {
         afterIndex = message.index;
         for (const event of message.events ?? []) events.push({ ...event, ...describeEvent(event), key: nextKey++ });
@@ -40,18 +37,16 @@ function useEvents() {
           timer = undefined;
           setState({ events: events.toReversed() });
         }, RENDER_INTERVAL_MS);
-        // The first may be due to an election.
-        staleKeepAlives = message.stale && !message.events?.length ? staleKeepAlives + 1 : 0;
-        return staleKeepAlives > 1 && 'failover';
       },
       onError: ({ code, message }) => code !== 'unavailable' && setState({ error: message }),
+      onOutage: (outage) => setLabel(liveLabel(outage)),
     });
     return () => {
       unsubscribe();
       clearTimeout(timer);
     };
   }, []);
-  return state;
+  return { ...state, label };
 }
 
 /** @param {{event: DescribedEvent, exists: boolean}} props */
@@ -72,7 +67,7 @@ function EventRow({ event: { at, type, id, name, description, reason, changes, b
 
 export function EventsPage() {
   const snapshot = useCluster();
-  const { events, error } = useEvents();
+  const { events, error, label } = useEvents();
   const [query, setQuery] = useState('');
   const [limit, setLimit] = useState(PAGE_SIZE);
   const matches = (events ?? []).filter(
@@ -88,7 +83,7 @@ export function EventsPage() {
   return html`
     <${PageHeader} title=${events ? pluralize(events.length, 'event') : 'Events'}
       subtitle=${error ?? 'Events are retained for one day. Of tasks, only failures are listed.'} />
-    <${Panel} title="Events" note="newest first, live" toolbar=${toolbar}>
+    <${Panel} title="Events" note="newest first, ${label}" toolbar=${toolbar}>
       <table class="events">
         <thead><tr><th>Time</th><th class="wide">Type</th><th>Event</th><th>User</th></tr></thead>
         <tbody>

@@ -18,7 +18,10 @@ import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
+import dev.mure.v1.LogSource;
 import dev.mure.v1.PatchServiceRequest;
+import dev.mure.v1.ReadLogsRequest;
+import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
@@ -296,6 +299,29 @@ class MureClientTest {
         assertThat(seen).extracting(Event::getIndex).containsExactly(5L, 6L);
         assertThatThrownBy(() -> client.followEvents(WatchEventsRequest.getDefaultInstance(), seen::add))
                 .hasMessageStartingWith("UNAVAILABLE: no manager is available");
+    }
+
+    @Test
+    void resumesALogWithoutHeartbeatsOrDuplicates() {
+        ReadLogsResponse heartbeat = ReadLogsResponse.newBuilder().setHeartbeat(true).build();
+        ReadLogsResponse source = ReadLogsResponse.newBuilder().setSource(LogSource.newBuilder().setTaskId("t")).build();
+        ReadLogsResponse problem = ReadLogsResponse.newBuilder().setTrouble("node a2 is unreachable").build();
+        ScriptedTransport second = new ScriptedTransport("m2", heartbeat, source, problem, line(2),
+                ScriptedTransport.END);
+        ReadLogsRequest request = ReadLogsRequest.newBuilder().setTarget("web").build();
+        List<ReadLogsResponse> seen = new ArrayList<>();
+
+        client(new ScriptedTransport("m1", heartbeat, source, problem, line(1), Status.DEADLINE_EXCEEDED), second)
+                .control().readLogs(request).forEachRemaining(seen::add);
+
+        assertThat(seen).containsExactly(source, problem, line(1), line(2));
+        assertThat(((ReadLogsRequest) second.requests.get(0)).getReceived(0).getPosition().getNumber()).isEqualTo(1);
+    }
+
+    private static ReadLogsResponse line(int number) {
+        ReadLogsResponse.Builder response = ReadLogsResponse.newBuilder();
+        response.getLogBuilder().setTaskId("t").getLogBuilder().addLinesBuilder().setNumber(number);
+        return response.build();
     }
 
     @Test

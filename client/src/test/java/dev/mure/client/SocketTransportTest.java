@@ -80,8 +80,8 @@ class SocketTransportTest {
     }
 
     @Test
-    void readsAStreamUpToItsError() {
-        Future<String> unused = serve("200 OK", "application/connect+proto",
+    void readsAStreamUpToItsError() throws Exception {
+        Future<String> request = serve("200 OK", "application/connect+proto",
                 envelope(0, bytes(PROGRESS))
                         + envelope(2, "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"}}"));
         List<ServiceProgress> received = new ArrayList<>();
@@ -89,14 +89,17 @@ class SocketTransportTest {
         assertThatThrownBy(() -> client().followService("web", TIMEOUT, progress -> !received.add(progress)))
                 .hasMessage("NOT_FOUND: gone");
         assertThat(received).containsExactly(PROGRESS);
+        assertThat(request.get()).contains("Mure-Heartbeats: true");
     }
 
     @Test
-    void onlyAFailureThatIsNotAManagersResponseHasACause() {
-        Future<String> unused = serve("503 X", "application/json", "{\"code\":\"unavailable\",\"message\":\"busy\"}");
+    void onlyAFailureThatIsNotAManagersResponseHasACause() throws Exception {
+        Future<String> request = serve("503 X", "application/json", "{\"code\":\"unavailable\",\"message\":\"busy\"}");
         assertThatThrownBy(client()::nodes).hasMessage("UNAVAILABLE: busy").hasNoCause();
+        assertThat(request.get()).contains("ListNodes");
 
-        unused = serve("503 X", "text/html", "<html>");
+        request = serve("503 X", "text/html", "<html>");
         assertThatThrownBy(client()::nodes).hasCauseInstanceOf(IOException.class);
+        assertThat(request.get()).contains("ListNodes");
     }
 }

@@ -93,6 +93,31 @@ class SshIT {
     }
 
     @Test
+    void eventsResumeAtAnotherManagerWhenOneHangs() {
+        ManagerNode leader = cluster.awaitLeader();
+        ManagerNode hanging = cluster.follower();
+        MureCli direct = cluster.cli(leader.host());
+        RunningCli events = cli(address(hanging) + "," + address(leader)).start("events", "--since", "1h", "--filter",
+                "service=over-ssh", "--format", "{{.Action}}");
+        try {
+            direct.run("service", "create", "-d", "--name", "over-ssh", "--replicas", "0", "shouting:1").succeeded();
+            await().atMost(TIMEOUT).until(() -> events.output().equals("create\n"));
+
+            hanging.process().pause();
+            direct.run("service", "rm", "over-ssh").succeeded();
+
+            await().atMost(TIMEOUT).until(() -> events.output().equals("create\nremove\n"));
+            events.interrupt();
+            assertThat(events.await(TIMEOUT).toString()).contains("no response for 5 seconds; reconnecting");
+        } finally {
+            hanging.process().resume();
+            if (events.isAlive()) {
+                events.kill();
+            }
+        }
+    }
+
+    @Test
     void theUiAnswersAllCallsWithOneLogin() throws Exception {
         try (RunningUi ui = RunningUi.start(cli(SshServer.address(cluster.awaitLeader())));
                 HttpClient http = HttpClient.newHttpClient()) {

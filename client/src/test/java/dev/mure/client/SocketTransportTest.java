@@ -89,7 +89,7 @@ class SocketTransportTest {
         assertThatThrownBy(() -> client().followService("web", TIMEOUT, progress -> !received.add(progress)))
                 .hasMessage("NOT_FOUND: gone");
         assertThat(received).containsExactly(PROGRESS);
-        assertThat(request.get()).contains("Mure-Heartbeats: true");
+        assertThat(request.get()).as("a client without retries").doesNotContain("Mure-Heartbeats");
     }
 
     @Test

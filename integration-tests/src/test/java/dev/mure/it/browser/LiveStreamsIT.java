@@ -21,7 +21,7 @@ import dev.mure.lab.RunningCli;
 import dev.mure.lab.SteppedClock;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
-import dev.mure.v1.Replicated;
+import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.WatchEventsRequest;
 import java.nio.file.Path;
@@ -145,7 +145,7 @@ class LiveStreamsIT {
                 MureClient actor = MureClient.local(others.stream().map(ManagerNode::socket).toList());
                 Page eventsPage = Objects.requireNonNull(browser.page().context().browser()).newPage()) {
             ServiceSpec spec = actor.service("counter").getSpec().toBuilder().setName(name)
-                    .setReplicated(Replicated.newBuilder().setReplicas(0)).build();
+                    .setReplicated(ReplicatedMode.newBuilder().setReplicas(0)).build();
             String id = actor.create(spec);
             browser.open(ui.address());
             assertThat(connection).hasText("live");

@@ -304,7 +304,8 @@ class MureClientTest {
     @Test
     void resumesALogWithoutHeartbeatsOrDuplicates() {
         ReadLogsResponse heartbeat = ReadLogsResponse.newBuilder().setHeartbeat(true).build();
-        ReadLogsResponse source = ReadLogsResponse.newBuilder().setSource(LogSource.newBuilder().setTaskId("t")).build();
+        ReadLogsResponse source =
+                ReadLogsResponse.newBuilder().setSource(LogSource.newBuilder().setTaskId("t")).build();
         ReadLogsResponse problem = ReadLogsResponse.newBuilder().setTrouble("node a2 is unreachable").build();
         ScriptedTransport second = new ScriptedTransport("m2", heartbeat, source, problem, line(2),
                 ScriptedTransport.END);

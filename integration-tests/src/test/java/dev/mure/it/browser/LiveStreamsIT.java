@@ -267,10 +267,12 @@ class LiveStreamsIT {
         String certificate = directory.resolve("dave.pem").toString();
         cluster.cli().run("swarm", "client-certificate", "--role", "admin", "-o", certificate, "dave").succeeded();
         MureCli dave = cluster.cli("").with("MURE_CONFIG", directory.resolve("config").toString());
-        dave.run("context", "create", "remote", "--host", "tcp://" + follower.endpoint().replaceFirst("\\d+$", port), "--cert",
+        dave.run("context", "create", "remote", "--host", "tcp://" + follower.endpoint().replaceFirst("\\d+$", port),
+                "--cert",
                 certificate).succeeded();
         String id = cluster.cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.ID}}")
-                .succeeded().lines().filter(line -> line.startsWith("dave ")).findFirst().orElseThrow().split(" ", 2)[1];
+                .succeeded().lines().filter(line -> line.startsWith("dave ")).findFirst().orElseThrow()
+                .split(" ", 2)[1];
         try (RunningUi ui = RunningUi.start(dave.with("MURE_CONTEXT", "remote"))) {
             browser.open(ui.address());
             assertThat(connection).hasText("live");

@@ -234,7 +234,9 @@ export function Logs({ name, selector, taskCount, selectedTask, selectedRevision
       onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
   const isSearch = !isLive || grep !== '';
   const isIncomplete = isSearch && lines.some((line) => line.isError);
-  const isEmpty = isSearch ? searched && visibleLines.every((line) => line.isError) : !visibleLines.length && (ended || label === liveLabel(undefined));
+  const isEmpty = isSearch
+    ? searched && visibleLines.every((line) => line.isError)
+    : !visibleLines.length && (ended || label === liveLabel(undefined));
   const status = joinNonEmpty([
     isLive && !ended ? (frozenLines ? 'paused' : error ? 'not live' : (label ?? liveLabel(CONNECTING))) : 'saved',
     isCut && (isSearch || ended) && (grep ? 'the last matches' : 'the last lines'),

@@ -9,6 +9,7 @@ import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
+import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
@@ -97,7 +98,8 @@ class SshIT {
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode hanging = cluster.follower();
         MureCli direct = cluster.cli(leader.host());
-        RunningCli events = cli(address(hanging) + "," + address(leader)).start("events", "--since", "1h", "--filter",
+        RunningCli events = cli(SshServer.address(hanging) + "," + SshServer.address(leader)).start("events", "--since",
+                "1h", "--filter",
                 "service=over-ssh", "--format", "{{.Action}}");
         try {
             direct.run("service", "create", "-d", "--name", "over-ssh", "--replicas", "0", "shouting:1").succeeded();

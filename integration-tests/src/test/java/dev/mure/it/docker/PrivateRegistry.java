@@ -3,6 +3,7 @@ package dev.mure.it.docker;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.FreePorts;
+import dev.mure.lab.ProcessSignals;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,6 +54,11 @@ public final class PrivateRegistry implements AutoCloseable {
     /** Stops the registry, making it unreachable. */
     public void stop() {
         process.destroyForcibly().onExit().join();
+    }
+
+    /** Makes the registry hang: it accepts connections, but never responds. */
+    public void pause() {
+        ProcessSignals.send("STOP", process.pid());
     }
 
     /** Restarts the registry with its existing images. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param digest {@code sha256:…}; empty if the image is referenced by name only
  * @param warnings warnings for the user, one line each
  * @param details what the image declares; empty if that was not queried or no agent reported it
- * @param failedLookup the failure, if the digest is that of an earlier lookup, so that the tag may have moved
+ * @param failedLookup the failure of the lookup; a digest is then that of an earlier one, so the tag may have moved
  */
 public record ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details,
         Optional<String> failedLookup) {
@@ -34,14 +34,26 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
 
     /** Returns the digest that a service has already, in place of a lookup that has failed. */
     public static ResolvedImage known(String image, String digest, String error) {
-        String failure = "image " + image + " could not be looked up (" + error + ")";
+        String failure = describeFailure(image, error);
         return new ResolvedImage(Optional.of(digest), List.of(failure + ", so the service keeps " + digest),
                 Optional.empty(), Optional.of(failure));
     }
 
+    /** Returns an image that is referenced by name only, because its lookup has failed. */
+    public static ResolvedImage unknown(String image, String error) {
+        String warning = "image " + image + " could not be accessed on a registry to record its digest: all nodes will"
+                + " run the image that the first node resolves (" + error + ")";
+        return new ResolvedImage(Optional.empty(), List.of(warning), Optional.empty(),
+                Optional.of(describeFailure(image, error)));
+    }
+
+    private static String describeFailure(String image, String error) {
+        return "image " + image + " could not be looked up (" + error + ")";
+    }
+
     /** Rejects a request that changes nothing, unless the image is known to be up to date. */
     public void requireUpToDate() throws RejectedException {
-        if (failedLookup.isPresent()) {
+        if (failedLookup.isPresent() && digest.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, failedLookup.get()
                     + ", so it may not be up to date: try again, or add --no-resolve-image to keep the current image");
         }

@@ -332,6 +332,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .setForcedRun(forcedRun(service, mutations))
                 .setIndex(NextState.index(pending, mutations))
                 .setSpecVersion(NextState.specVersion(pending, service, mutations))
+                .setLookupError(image.failedLookup().orElse(""))
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
                         imageDetails(pending, service, revision, mutations)))

@@ -187,11 +187,13 @@ public final class StepEvaluator {
     private Optional<StepStatus> statusFromRollout(StackStep step, Service service, Rollout rollout) {
         boolean rolledBack =
                 !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
+        if (rolledBack && !rollout.hasFailure()) {
+            return Optional.of(StepStatus.aborted("the update of " + service.getName() + " was aborted on request"));
+        }
         if (rolledBack || RolloutStates.isPausedByFailure(rollout)) {
-            // A rollback after a missed deadline has an empty failure, and a requested one has none.
+            // A rollback after a missed deadline has an empty failure.
             return Optional.of(rollout.getFailure().equals(RolloutFailure.getDefaultInstance())
-                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage(), Optional.empty(),
-                            rolledBack && !rollout.hasFailure())
+                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage())
                     : failed(Kind.FAILED, service, rollout.getFailure()));
         }
         if (RolloutStates.isPaused(rollout)) {

@@ -30,4 +30,8 @@ public record StepStatus(Kind kind, String message, Optional<RolloutFailure> fai
     public StepStatus(Kind kind, String message, Optional<RolloutFailure> failure) {
         this(kind, message, failure, false);
     }
+
+    static StepStatus aborted(String message) {
+        return new StepStatus(Kind.FAILED, message, Optional.empty(), true);
+    }
 }

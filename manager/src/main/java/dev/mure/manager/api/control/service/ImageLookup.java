@@ -82,9 +82,7 @@ final class ImageLookup {
         return current.filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(), image))
                 .map(Revision::getImageDigest).filter(digest -> !digest.isEmpty())
                 .map(digest -> ResolvedImage.known(image, digest, outcome.error()))
-                .orElseGet(() -> ResolvedImage.warning("image " + image + " could not be accessed on a registry to"
-                        + " record its digest: all nodes will run the image that the first node resolves ("
-                        + outcome.error() + ")"));
+                .orElseGet(() -> ResolvedImage.unknown(image, outcome.error()));
     }
 
     /**

@@ -73,6 +73,7 @@ final class UpdatePlans {
         return forecast(dryRun, response.getId())
                 .setPlanToken(dryRun.token(ServiceTokens.update(update.getService())))
                 .setEffect(response.getEffect())
+                .setLookupError(response.getLookupError())
                 .setRevision(response.getRevision())
                 .addAllDifferences(
                         differences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))

@@ -145,6 +145,12 @@ async function updateImage(action) {
       /** @param {v1.ServiceSpecJson} spec */
       const withImage = ({ task }) => ({ task: { ...task, container: { ...task?.container, image } } });
       const { plan, run } = await planUpdate(action, signal, withImage, 'IMAGE_CHOICE_LOOK_UP');
+      if (plan.lookupError) {
+        const content = html`
+          <p class="problem broken">${plan.lookupError}</p>
+          <p>Its digest is unknown. Try again later, enter it as <code>NAME@sha256:…</code>, or run the command below.</p>`;
+        return { content };
+      }
       // The plan itself shows the release of a pushed image.
       const { digest, pushed } = plan.release?.after ?? {};
       return { ...rolloutPlan(digest && !pushed ? `The tasks will run ${digest.slice(0, 'sha256:'.length + 12)}.` : '', plan), run };

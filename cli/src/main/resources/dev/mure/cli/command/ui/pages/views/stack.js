@@ -46,11 +46,11 @@ function stackHeading({ name, state, services = [] }, stackServices) {
  * Lists what is broken now, before the state of the last deployment, which may be days old.
  * @param {v1.StackViewJson} stack @param {v1.ServiceSummaryJson[]} stackServices
  */
-function stackProblems({ name, state, message: summary, warnings, advice, failure, failedService, aborted }, stackServices) {
+function stackProblems({ name, state, message: summary, warnings, advice, failure, failedService, aborted, endedAt }, stackServices) {
   const broken = stackServices.filter((item) => item.group === 'GROUP_BROKEN').flatMap((item) => item.explanation ?? []);
   const wasRequested = state === 'ROLLOUT_STATE_ROLLBACK_COMPLETED' && (!failedService || aborted);
   const urgency = failure ? 'URGENCY_BROKEN' : wasRequested ? 'URGENCY_NOTE' : 'URGENCY_WAITS';
-  const deployment = { name, summary, details: warnings, step: advice, lastOutput: failure?.lastOutput, urgency };
+  const deployment = { name, summary, details: warnings, step: advice, lastOutput: failure?.lastOutput, urgency, since: endedAt };
   return [...broken.slice(0, MAX_PROBLEMS), ...(summary ? [deployment] : [])];
 }
 

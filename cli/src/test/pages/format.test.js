@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  describeEvent,
   describeStoppedServices,
   formatDiskSpace,
   formatOutcome,
@@ -47,10 +46,6 @@ test('asks for attention after an automatic rollback of a stack, but not after a
   assert.deepEqual(stackRollback({ ...stack, failedService: 'shop_web', aborted: true }, 0), stackRollback(stack, 0));
   assert.equal(stackRollback({ state: 'ROLLOUT_STATE_ROLLBACK_PAUSED' }, 0)?.group, 'GROUP_BROKEN');
   assert.equal(stackRollback({ state: 'ROLLOUT_STATE_COMPLETED' }, 0), undefined);
-});
-
-test('calls the user of a socket local', () => {
-  assert.equal(describeEvent({ attributes: [{ key: 'by', value: "an operator on a manager's machine" }] }).by, 'local');
 });
 
 test("a service's heading names the share of requests that a new image gets", () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addTraffic, TRAFFIC_WINDOW_MS } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/traffic.js';
 import { axisMaximum, linePath } from '../../main/resources/dev/mure/cli/command/ui/pages/components/plot.js';
-import { describeCertificate, describeEvent } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
+import { describeCertificate } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
 
 /** @param {number} requests @param {number} errors @param {string[]} [missingNodes] */
 const response = (requests, errors, missingNodes) => ({
@@ -49,29 +49,4 @@ test('describes the source and expiry of a certificate', () => {
   );
   assert.equal(describeCertificate({ domain: { tls: 'OFF' } }, 0), 'No TLS');
   assert.equal(describeCertificate({ domain: { tls: 'AUTO' } }, 0), 'No certificate yet');
-});
-
-test('describes the events of a domain', () => {
-  /** @param {Record<string, string>} values */
-  function describe(values) {
-    const attributes = Object.entries(values).map(([key, value]) => ({ key, value }));
-    const { description, reason } = describeEvent({ type: 'domain', action: 'update', attributes });
-    return [description, reason];
-  }
-  const expires = '2031-03-27T13:47:34Z';
-  assert.deepEqual(describe({ certificate: 'issued', expires, 'problem.new': 'none' }), ['got a certificate', 'valid until 2031-03-27']);
-  assert.deepEqual(describe({ certificate: 'expiring', expires }), ['has an expiring certificate', 'valid until 2031-03-27']);
-  assert.deepEqual(describe({ 'problem.new': 'unresolved', 'problem.message': 'no DNS record' }), ['has a problem', 'no DNS record']);
-  assert.deepEqual(describe({ 'problem.new': 'none' }), ['has recovered', '']);
-});
-
-test('describes the events of a revision that fails requests', () => {
-  /** @param {Record<string, string>} values */
-  function describe(values) {
-    const attributes = Object.entries({ revision: '4', ...values }).map(([key, value]) => ({ key, value }));
-    const { description, reason } = describeEvent({ type: 'service', action: 'update', attributes });
-    return [description, reason];
-  }
-  assert.deepEqual(describe({ 'problem.new': 'domain-failing', 'problem.message': '9 of 9' }), ['is failing requests', '9 of 9']);
-  assert.deepEqual(describe({ 'problem.new': 'none' }), ['is no longer failing requests', 'revision 4 has recovered or stopped']);
 });

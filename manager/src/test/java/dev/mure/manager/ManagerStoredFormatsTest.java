@@ -533,6 +533,16 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
+    void readsWhatARevisionFollowedAndWhatADeploymentChanged() throws Exception {
+        try (InputStream revision = resource("predecessor.revision");
+                InputStream deployment = resource("changes.deployment")) {
+            assertThat(Revision.parseFrom(revision).getPredecessor()).isEqualTo(1);
+            assertThat(StackDeployment.parseFrom(deployment).getChanges().getLinesList())
+                    .containsExactly("shop_web: replicas 2 -> 6");
+        }
+    }
+
+    @Test
     void readsWhichContentAnUpdatedConfigWasDeployedWith() throws Exception {
         try (InputStream version = resource("updated-config.version")) {
             assertThat(DeployedContent.matches(FileVersion.parseFrom(version), ByteString.copyFromUtf8("one")))

@@ -8,6 +8,7 @@ import dev.mure.v1.Difference;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,12 +24,14 @@ import java.util.stream.Collectors;
  */
 public final class SpecDifference {
 
+    /** The field of the label with which a stack repeats a service's image. */
+    public static final String IMAGE_LABEL = "labels.com.docker.stack.image";
+
     private static final String NONE = "(none)";
     private static final int MAX_LENGTH = 200;
     /** Number of characters shown before the first difference in values that are too long to show in full. */
     private static final int CONTEXT = 40;
     private static final String IMAGE = "task.container.image";
-    private static final String IMAGE_LABEL = "labels.com.docker.stack.image";
 
     private final List<Difference> differences = new ArrayList<>();
 
@@ -43,6 +46,19 @@ public final class SpecDifference {
                 .map(field -> visible.getOrDefault(field, ofField(field)
                         .setBefore(Variables.PLACEHOLDER).setAfter(Variables.PLACEHOLDER).build()))
                 .toList();
+    }
+
+    /** Also compares the digests if both versions have one, and the same image name. */
+    public static List<Difference> of(ServiceVersion before, ServiceVersion after) {
+        List<Difference> differences = new ArrayList<>(of(before.getSpec(), after.getSpec()));
+        if (!before.getImageDigest().isEmpty() && !after.getImageDigest().isEmpty()
+                && !before.getImageDigest().equals(after.getImageDigest())
+                && differences.stream().noneMatch(found -> found.getField().equals(IMAGE))) {
+            differences.addFirst(
+                    ofField("image_digest").setBefore(before.getImageDigest()).setAfter(after.getImageDigest())
+                            .build());
+        }
+        return List.copyOf(differences);
     }
 
     /** Returns the differences, including the values of variables, for a user who has asked for them. */

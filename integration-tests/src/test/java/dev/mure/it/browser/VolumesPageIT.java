@@ -67,6 +67,8 @@ class VolumesPageIT {
             driver.confirm("mure volume backup data", "Back up now");
             driver.assertShows(data, "never", "The last backup failed: ");
             driver.assertHeading("1 volume needs attention.");
+            driver.locator("nav >> text=Events").click();
+            driver.assertShows(driver.panel("Events"), "volume data is being backed up", "data had a failed backup: ");
 
             drainKeepsTheWarningAboutData(driver, SHARED.get().awaitLeader().name());
 

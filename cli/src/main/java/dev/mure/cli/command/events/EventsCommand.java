@@ -31,8 +31,10 @@ public final class EventsCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]",
-                "Show events of services, nodes, secrets, configs, networks and domains, and who caused them.", "",
+                "Show events of services, nodes, secrets, configs, networks, volumes and domains, and who caused them.",
+                "",
                 "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000."
+                        + " An update names the settings that it changed, and the revision."
                         + " Failed tasks raise 'task-failed' events, at most one a minute per service."
                         + " Tasks that are killed after their stop grace period raise 'task-killed' events,"
                         + " and failed pre_stop hooks 'hook-failed' events.")

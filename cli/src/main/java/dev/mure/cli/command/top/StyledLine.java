@@ -1,6 +1,6 @@
 package dev.mure.cli.command.top;
 
-import java.util.ArrayList;
+import dev.mure.cli.format.TerminalText;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,20 +39,8 @@ final class StyledLine {
         return EMPTY.plus(text, style);
     }
 
-    /** Wraps text to the width, at spaces where possible. Leading spaces are repeated on each line. */
     static List<StyledLine> wrap(String text, Style style, int width) {
-        String rest = sanitize(text).stripTrailing();
-        int indent = Math.clamp(width / 2, 0, rest.length() - rest.stripLeading().length());
-        int available = Math.max(2, width - indent);
-        List<StyledLine> lines = new ArrayList<>();
-        for (rest = rest.stripLeading(); !rest.isEmpty();) {
-            int end = fittingLength(rest, available);
-            int space = end == rest.length() ? -1 : rest.lastIndexOf(' ', end);
-            end = space > 0 ? space : end;
-            lines.add(of(" ".repeat(indent) + rest.substring(0, end), style));
-            rest = rest.substring(end).stripLeading();
-        }
-        return lines;
+        return TerminalText.wrap(text, width).stream().map(line -> of(line, style)).toList();
     }
 
     StyledLine plus(String text) {
@@ -60,7 +48,7 @@ final class StyledLine {
     }
 
     StyledLine plus(String text, Style style) {
-        return text.isEmpty() ? this : plus(new StyledLine(List.of(new Span(sanitize(text), style))));
+        return text.isEmpty() ? this : plus(new StyledLine(List.of(new Span(TerminalText.sanitize(text), style))));
     }
 
     StyledLine plus(StyledLine other) {
@@ -85,7 +73,7 @@ final class StyledLine {
         }
         StyledLine result = EMPTY;
         for (Span span : spans) {
-            int end = fittingLength(span.text(), width - 1 - result.width());
+            int end = TerminalText.fittingLength(span.text(), width - 1 - result.width());
             result = result.plus(span.text().substring(0, end), span.style());
             if (end < span.text().length()) {
                 return width < 1 ? EMPTY : result.plus(span.text().isBlank() ? "" : "…", span.style());
@@ -105,7 +93,7 @@ final class StyledLine {
 
     /** Returns the width in terminal columns. */
     int width() {
-        return spans.stream().flatMapToInt(span -> span.text().codePoints()).map(StyledLine::columns).sum();
+        return spans.stream().mapToInt(span -> TerminalText.width(span.text())).sum();
     }
 
     /** Returns the string to write to the terminal. */
@@ -116,42 +104,5 @@ final class StyledLine {
                         : span.text())
                 .collect(Collectors.joining())
                 .stripTrailing();
-    }
-
-    /** Returns the number of leading chars of the text that fit into the width. */
-    private static int fittingLength(String text, int width) {
-        int end = 0;
-        for (int remaining = width; end < text.length(); end = text.offsetByCodePoints(end, 1)) {
-            remaining -= columns(text.codePointAt(end));
-            if (remaining < 0) {
-                break;
-            }
-        }
-        return end;
-    }
-
-    /** Replaces control characters, including marks that change the text direction. */
-    private static String sanitize(String text) {
-        StringBuilder result = new StringBuilder(text.length());
-        text.codePoints().forEach(character -> result.appendCodePoint(switch (Character.getType(character)) {
-            case Character.CONTROL -> Character.isWhitespace(character) ? ' ' : '?';
-            case Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> ' ';
-            case Character.FORMAT, Character.SURROGATE -> '?';
-            default -> character;
-        }));
-        return result.toString();
-    }
-
-    private static int columns(int character) {
-        int type = Character.getType(character);
-        if (type == Character.NON_SPACING_MARK || type == Character.ENCLOSING_MARK) {
-            return 0;
-        }
-        boolean wide = character >= 0x1100 && (Character.isIdeographic(character)
-                || Character.isEmojiPresentation(character)
-                || (character >= 0x3000 && character <= 0x33ff) // Kana and CJK punctuation.
-                || (character >= 0xac00 && character <= 0xd7a3) // Hangul.
-                || (character >= 0xff01 && character <= 0xff60)); // Full-width forms.
-        return wide ? 2 : 1;
     }
 }

@@ -11,6 +11,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;

@@ -62,7 +62,7 @@ public record RollbackService(RollbackServiceRequest request,
         RevisionRequirements.require(pending, service, target);
         boolean undoes = targets.undoTarget().equals(Optional.of(chosen));
         Service recorded =
-                service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
+                service.toBuilder().setPrevious(PreviousSpecs.of(pending, service, target.getNumber())).build();
         List<Mutation> mutations = stackReason.isPresent()
                 ? Rollback.to(pending, recorded, target, stackReason.get(), nowMillis)
                 : Rollback.manuallyTo(pending, recorded, target, undoes, nowMillis);

@@ -24,6 +24,7 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.spec.ServiceDomain;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.domain.DomainText;

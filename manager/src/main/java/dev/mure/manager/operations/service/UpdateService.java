@@ -26,6 +26,7 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
@@ -171,6 +172,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
+                .setPredecessor(service.getRevision())
                 .setMessage(request.getMessage())
                 .setTask(after.getTask())
                 .setImageDigest(digest)
@@ -319,7 +321,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return Mutation.newBuilder()
                 .setPutService(DomainHandover.markPending(pending, StoredSpec.copyInto(updated, after))
                         .setRevision(revision)
-                        .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
+                        .setPrevious(PreviousSpecs.of(pending, service, revision).setUpdatedClockMillis(nowMillis)))
                 .build();
     }
 

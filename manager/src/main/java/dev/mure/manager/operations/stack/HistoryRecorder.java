@@ -139,7 +139,8 @@ final class HistoryRecorder {
             } else if (entry.getRolloutIndex() == rollout.getIndex() && entry.getOutcome() == Outcome.IN_PROGRESS) {
                 recordJobs(state, entry, rollout);
                 if (rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED) {
-                    entry.setOutcome(Outcome.COMPLETED).clearImages().addAllServices(services(state, rollout));
+                    entry.setOutcome(Outcome.COMPLETED).clearImages().addAllServices(services(state, rollout))
+                            .setChanges(DeploymentChanges.record(state, rollout));
                 }
             }
         }
@@ -196,9 +197,11 @@ final class HistoryRecorder {
         }
     }
 
+    /** The summaries of changes have their own bound, and should not cost a deployment to return to. */
     private static boolean isTooLarge(Stack stack) {
         return stack.getSerializedSize() > MAX_STACK_BYTES
-                || stack.getHistoryList().stream().mapToInt(StackDeployment::getSerializedSize)
+                || stack.getHistoryList().stream()
+                        .mapToInt(entry -> entry.getSerializedSize() - entry.getChanges().getSerializedSize())
                         .sum() > MAX_HISTORY_BYTES;
     }
 

@@ -139,6 +139,7 @@ public record RollbackTargets(ClusterState state, Service service) {
         Collection<Revision> revisions = state.revisionsOf(base.getServiceId());
         Revision created = base.toBuilder().setTask(task)
                 .setNumber(1 + revisions.stream().mapToLong(Revision::getNumber).max().orElseThrow())
+                .setPredecessor(state.service(base.getServiceId()).map(Service::getRevision).orElse(0L))
                 .setTagMoved(CurrentSpec.hasTagMoved(revisions, task, base.getImageDigest()))
                 .clearReplacedFiles().addAllReplacedFiles(Rotations.replacedFiles(base, task, true))
                 .clearMeta().clearStable().clearStableAt().clearRejected().clearRestoredAfter().clearFailing()

@@ -24,6 +24,7 @@ import dev.mure.v1.PathDeparture;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
@@ -34,6 +35,7 @@ import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeShrinkage;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +45,8 @@ import java.util.TreeMap;
 
 /**
  * Derives user-visible events from the difference between two states. Mure's internal bookkeeping produces no
- * events. Neither do task-level changes, which are too numerous, except kills and the failures that a planner has
- * selected.
+ * events. Neither do task-level changes, which are too numerous, except kills, a user's restart of a slot, and the
+ * failures that a planner has selected.
  *
  * @param author the user who caused the change; empty if no user requested it
  */
@@ -73,6 +75,9 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             events.addAll(ofLostHistory());
         }
         delta.services().forEach(id -> ofService(id).ifPresent(events::add));
+        if (!author.isEmpty()) {
+            delta.tasks().forEach(id -> after.task(id).flatMap(this::ofRestartedSlot).ifPresent(events::add));
+        }
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
@@ -119,7 +124,14 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             putIfChanged(attributes, "replicas", Integer.toUnsignedString(old.get().getReplicated().getReplicas()),
                     Integer.toUnsignedString(current.get().getReplicated().getReplicas()));
         }
+        putIfChanged(attributes, "revision", Long.toString(old.get().getRevision()),
+                Long.toString(current.get().getRevision()));
+        if (old.get().getSpecVersion() != current.get().getSpecVersion()) {
+            ChangedSettings.addTo(attributes, ChangedSettings.ofService(before, old.get(), after, current.get()));
+            addRestartOrRun(attributes, old.get(), current.get());
+        }
         rollout.ifPresent(latest -> {
+            attributes.put("revision", Long.toString(latest.getToRevision()));
             if (oldState != RolloutState.ROLLOUT_STATE_UNSPECIFIED) {
                 attributes.put("updatestate.old", DockerText.of(oldState));
             }
@@ -129,6 +141,44 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         return Optional.of(event("service", UPDATE, id, attributes));
     }
 
+    /** Notes a restart, or the run of a job that the update has started. A rollback to a stored revision is neither. */
+    private void addRestartOrRun(Map<String, String> attributes, Service old, Service current) {
+        Optional<Revision> created = after.currentRevision(current)
+                .filter(revision -> before.revision(current.getId(), revision.getNumber()).isEmpty());
+        if (current.hasSchedule()) {
+            newRun(old.getScheduleStatus(), current.getScheduleStatus()).ifPresent(run -> {
+                attributes.put("run", "started");
+                attributes.put("run.number", Long.toString(run.getNumber()));
+            });
+        } else if (current.hasJob()) {
+            created.filter(revision -> revision.getContinuesRun() == 0)
+                    .ifPresent(_ -> attributes.put("run", "started"));
+        } else if (created.isPresent() && before.currentRevision(old)
+                .filter(left -> left.getTask().getForceUpdate() < created.get().getTask().getForceUpdate())
+                .isPresent()) {
+            attributes.put("restart", "true");
+        }
+    }
+
+    /** Returns the run that has just started outside the schedule. */
+    private static Optional<ScheduledRun> newRun(ScheduleStatus old, ScheduleStatus current) {
+        long known = old.getRunsCount() == 0 ? 0 : old.getRunsList().getLast().getNumber();
+        return current.getRunsList().stream().filter(run -> run.getNumber() > known && !run.hasDue()).findFirst();
+    }
+
+    /** A user's restart marks the slot's task, or creates the next one if the slot is down. */
+    private Optional<Event> ofRestartedSlot(Task task) {
+        boolean restarted = before.task(task.getId())
+                .map(old -> task.getRestartRequested() && !old.getRestartRequested())
+                .orElse(!task.getPredecessorId().isEmpty());
+        return after.service(task.getServiceId()).filter(_ -> restarted).map(service -> {
+            Map<String, String> attributes = nameAttributes(service.getName());
+            attributes.put("restart", "true");
+            attributes.put("slot", Integer.toString(task.getSlot()));
+            return event("service", UPDATE, service.getId(), attributes);
+        });
+    }
+
     /** Returns an event for each scheduled run that has just failed. Successful runs may be too numerous. */
     private List<Event> ofFailedRuns(Service job) {
         List<ScheduledRun> known = before.service(job.getId())
@@ -136,7 +186,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 .orElse(List.of());
         List<Event> events = new ArrayList<>();
         for (ScheduledRun run : job.getScheduleStatus().getRunsList()) {
-            if (run.getState() == ScheduledRun.State.FAILED && !known.contains(run)) {
+            if (hasFailed(run) && !known.contains(run)) {
                 Map<String, String> attributes = nameAttributes(job.getName());
                 attributes.put("run.number", Long.toString(run.getNumber()));
                 attributes.put("run.result", "failed");
@@ -282,6 +332,10 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         putIfChanged(attributes, "role", role(old.get()), role(current.get()));
         putIfChanged(attributes, "state", DockerText.of(old.get().getState()), DockerText.of(current.get().getState()));
         boolean specChanged = old.get().getSpecVersion() != current.get().getSpecVersion();
+        if (specChanged) {
+            putIfChanged(attributes, "name", old.get().getName(), current.get().getName());
+            ChangedSettings.addTo(attributes, ChangedSettings.ofNode(old.get(), current.get()));
+        }
         return specChanged || attributes.size() > 1
                 ? Optional.of(event("node", UPDATE, id, attributes))
                 : Optional.empty();
@@ -395,7 +449,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         });
     }
 
-    /** Reports a new kind of problem, and a volume that has shrunk. Successful backups may be too numerous. */
+    /** Reports a new kind of problem, a volume that has shrunk, and some backups. */
     private Optional<Event> ofBackups(String id) {
         Optional<NamedObject> old = before.object(id);
         Optional<NamedObject> current = after.object(id);
@@ -407,13 +461,39 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 attributes.put("shrank.message", shrinkage.getMessage());
                 attributes.put("shrank.snapshot", shrinkage.getBefore().getId());
             }
-            if (attributes.size() == 1) {
-                return Optional.empty();
+            if (attributes.size() > 1) {
+                current.map(NamedObject::getVolumeBackups).filter(VolumeBackups::hasProblem)
+                        .ifPresent(backups -> attributes.put("problem.message", backups.getProblem().getMessage()));
             }
-            current.map(NamedObject::getVolumeBackups).filter(VolumeBackups::hasProblem)
-                    .ifPresent(backups -> attributes.put("problem.message", backups.getProblem().getMessage()));
-            return Optional.of(event("volume", UPDATE, object.getName(), attributes));
+            addBackupRun(attributes, old.orElseGet(NamedObject::getDefaultInstance).getVolumeBackups().getStatus(),
+                    object.getVolumeBackups().getStatus());
+            return attributes.size() > 1
+                    ? Optional.of(event("volume", UPDATE, object.getName(), attributes))
+                    : Optional.empty();
         });
+    }
+
+    /** Notes each failure, and the start and end of a backup outside the schedule. The others may be too numerous. */
+    private static void addBackupRun(Map<String, String> attributes, ScheduleStatus old, ScheduleStatus current) {
+        current.getRunsList().reversed().stream()
+                .filter(run -> (!run.hasDue() || hasFailed(run)) && !old.getRunsList().contains(run))
+                // A failure matters more than a run that starts at the same time.
+                .max(Comparator.comparing(EventDeriver::hasFailed))
+                .ifPresent(run -> {
+                    attributes.put("backup", switch (run.getState()) {
+                        case SUCCEEDED -> "succeeded";
+                        case FAILED -> "failed";
+                        case INTERRUPTED -> "interrupted";
+                        case RUNNING, STATE_UNSPECIFIED, UNRECOGNIZED -> "started";
+                    });
+                    if (!run.getError().isEmpty()) {
+                        attributes.put("backup.error", run.getError());
+                    }
+                });
+    }
+
+    private static boolean hasFailed(ScheduledRun run) {
+        return run.getState() == ScheduledRun.State.FAILED;
     }
 
     private static String backupProblemCode(Optional<NamedObject> record) {

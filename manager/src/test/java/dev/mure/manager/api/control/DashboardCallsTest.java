@@ -19,6 +19,7 @@ import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.Difference;
 import dev.mure.v1.GetCallerRequest;
 import dev.mure.v1.GetCallerResponse;
+import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.Group;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListTasksRequest;
@@ -34,10 +35,13 @@ import dev.mure.v1.ResumeRollout;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
 import dev.mure.v1.Share;
 import dev.mure.v1.StepRollout;
 import dev.mure.v1.TaskView;
 import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.WatchClusterRequest;
 import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchServiceRequest;
@@ -239,6 +243,22 @@ class DashboardCallsTest extends ControlApiFixture {
                         Difference.newBuilder().setField("task.container.env.MODE").setSetting("env MODE")
                                 .setAfter("fast").build())),
                         tuple(0L, List.of()));
+    }
+
+    @Test
+    void aRestartAfterARollbackIsOnlyARestart() {
+        applyScenario(web.settleFor(60_000).update("v2").settleFor(60_000));
+        control.rollbackService(RollbackServiceRequest.newBuilder().setService("web").build());
+        ServiceView service = control.getService(GetServiceRequest.newBuilder().setService("web").build()).getService();
+        ServiceSpec.Builder restarted = service.getSpec().toBuilder();
+        restarted.getTaskBuilder().setForceUpdate(1);
+        control.updateService(UpdateServiceRequest.newBuilder().setService("web")
+                .setSpecVersion(service.getSpecVersion()).setSpec(restarted).build());
+
+        assertThat(
+                control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").build()).getRevisionsList())
+                .extracting(RevisionView::getPrevious, RevisionView::getRestart, RevisionView::getChangesCount)
+                .containsExactly(tuple(1L, true, 1), tuple(1L, false, 1), tuple(0L, false, 0));
     }
 
     // ---- plans

@@ -160,7 +160,7 @@ class VariableMaskingTest extends HttpServerFixture {
                 .containsExactlyInAnyOrder(
                         // Masked, or built by SpecDifference.
                         "SentField.json", "PlanUpdateResponse.differences", "PlanUpdateResponse.changes",
-                        "RevisionView.changes", "StackDeploymentView.changes",
+                        "RevisionView.changes", "StackDeploymentView.changes", "StackDeployment.changes",
                         // A name, and a set of nodes.
                         "SecretReference.env", "Group.nodes",
                         // Files and output, which readers may see.

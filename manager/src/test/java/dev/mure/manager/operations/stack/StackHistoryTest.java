@@ -97,7 +97,8 @@ class StackHistoryTest extends DeployerFixture {
         shop.runToEnd();
 
         assertThat(views()).map(view -> String.join("; ", view.getChangesList())).containsExactly(
-                "shop_worker: removed", "", "shop_web: image web:1 -> web:2, replicas 0 -> 2; shop_worker: added", "");
+                "shop_worker: removed", "", "shop_web: image web:1 -> web:2, replicas 0 -> 2; shop_worker: added",
+                "shop_db: added; shop_web: added");
     }
 
     @Test

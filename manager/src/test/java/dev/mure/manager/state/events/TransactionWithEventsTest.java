@@ -28,6 +28,8 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.ScheduleStatus;
+import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SetNodeState;
@@ -81,8 +83,10 @@ class TransactionWithEventsTest {
     }
 
     private static Mutation rollout(RolloutState progress, String message, String error) {
-        return Mutation.newBuilder().setPutRollout(Rollout.newBuilder().setServiceId("s1").setState(progress)
-                .setMessage(message).setFailure(RolloutFailure.newBuilder().setError(error))).build();
+        return Mutation.newBuilder()
+                .setPutRollout(Rollout.newBuilder().setServiceId("s1").setToRevision(1).setState(progress)
+                        .setMessage(message).setFailure(RolloutFailure.newBuilder().setError(error)))
+                .build();
     }
 
     @Test
@@ -98,7 +102,8 @@ class TransactionWithEventsTest {
         assertThat(eventsOf("admin bob", service(5, 1, false)))
                 .containsExactly("service update s1 (by=admin bob, name=web, replicas.new=5, replicas.old=2)");
         assertThat(events(revision(2, "web:2"), service(5, 2, false)))
-                .containsExactly("service update s1 (image.new=web:2, image.old=web:1, name=web)");
+                .containsExactly("service update s1 (image.new=web:2, image.old=web:1, name=web, revision.new=2,"
+                        + " revision.old=1)");
         assertThat(eventsOf("admin bob", service(5, 2, true)))
                 .containsExactly("service remove s1 (by=admin bob, name=web)");
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "", ""),
@@ -117,6 +122,43 @@ class TransactionWithEventsTest {
                 "volume update data (name=data, problem.message=denied, problem.new=backup-failed, problem.old=none)");
         assertThat(events(Mutation.newBuilder().setRemoveObject("backups/data").build()))
                 .containsExactly("volume update data (name=data, problem.new=none, problem.old=backup-failed)");
+    }
+
+    @Test
+    void reportsEachFailedBackupAndThoseOutsideTheSchedule() {
+        Mutation.Builder put = Mutation.newBuilder();
+        ScheduleStatus.Builder status = put.getPutObjectBuilder().setId("backups/data").setName("data")
+                .getVolumeBackupsBuilder().getStatusBuilder();
+        ScheduledRun.Builder run = status.addRunsBuilder().setNumber(1).setState(ScheduledRun.State.RUNNING);
+        assertThat(eventsOf("ann", put.build()))
+                .containsExactly("volume update data (backup=started, by=ann, name=data)");
+        assertThat(events(put.build())).as("its progress").isEmpty();
+        run.setState(ScheduledRun.State.SUCCEEDED);
+        assertThat(events(put.build())).containsExactly("volume update data (backup=succeeded, name=data)");
+
+        run = status.addRunsBuilder().setNumber(2).setDue(Timestamp.newBuilder().setSeconds(1))
+                .setState(ScheduledRun.State.RUNNING);
+        assertThat(events(put.build())).isEmpty();
+        run.setState(ScheduledRun.State.SUCCEEDED);
+        assertThat(events(put.build())).isEmpty();
+
+        for (int number = 3; number <= 4; number++) {
+            status.addRuns(
+                    run.build().toBuilder().setNumber(number).setState(ScheduledRun.State.FAILED).setError("full"));
+            assertThat(events(put.build()))
+                    .containsExactly("volume update data (backup=failed, backup.error=full, name=data)");
+        }
+    }
+
+    @Test
+    void namesTheChangedLabelsOfANode() {
+        Mutation.Builder put = Mutation.newBuilder();
+        PutNode.Builder node = put.getPutNodeBuilder().setId("n1").setName("host");
+        node.addLabelsBuilder().setKey("disk").setValue("ssd");
+        events(put.build());
+        node.addLabelsBuilder().setKey("zone").setValue("a");
+
+        assertThat(events(put.build())).containsExactly("node update n1 (changed=label zone, name=host)");
     }
 
     @Test
@@ -148,15 +190,15 @@ class TransactionWithEventsTest {
     void derivesRolloutEvents() {
         events(revision(1, "web:1"), service(2, 1, false));
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "")))
-                .containsExactly("service update s1 (name=web, updatestate.new=updating)");
+                .containsExactly("service update s1 (name=web, revision=1, updatestate.new=updating)");
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "one failed")))
                 .as("its progress").isEmpty();
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "update rolled back", "exit 1")))
-                .containsExactly("service update s1 (name=web, updatestate.error=exit 1"
+                .containsExactly("service update s1 (name=web, revision=1, updatestate.error=exit 1"
                         + ", updatestate.message=update rolled back, updatestate.new=rollback_started,"
                         + " updatestate.old=updating)");
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", "x")))
-                .containsExactly("service update s1 (name=web, updatestate.new=rollback_completed,"
+                .containsExactly("service update s1 (name=web, revision=1, updatestate.new=rollback_completed,"
                         + " updatestate.old=rollback_started)");
     }
 

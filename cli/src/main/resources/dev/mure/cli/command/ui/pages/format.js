@@ -2,8 +2,6 @@
 /** @import * as v1 from 'mure/v1' */
 
 const NUMBER_FORMAT = new Intl.NumberFormat('en');
-/** The author of a change that came through a manager's socket. */
-const LOCAL_OPERATOR = "an operator on a manager's machine";
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 /** @param {number | string | undefined} value */
@@ -227,67 +225,6 @@ export function nodeState({ state, availability }) {
   if (availability === 'DRAIN') return 'drained';
   if (availability === 'PAUSE') return 'paused';
   return state === 'NODE_STATE_READY' ? 'ready' : 'unknown';
-}
-
-/** @type {Record<string, string>} */
-const UPDATE_STATE_LABELS = {
-  updating: 'is rolling out',
-  paused: 'is paused',
-  completed: 'is rolled out',
-  rollback_started: 'is rolling back',
-  rollback_paused: 'is paused during rollback',
-  rollback_completed: 'is rolled back',
-};
-
-/** @param {Record<string, string>} attributes */
-function describeDomainEvent({ certificate, expires = '', 'problem.message': problem }) {
-  const validity = `valid until ${expires.slice(0, 'YYYY-MM-DD'.length)}`;
-  if (certificate === 'issued') return { description: 'got a certificate', reason: validity };
-  if (problem) return { description: 'has a problem', reason: problem };
-  return certificate ? { description: 'has an expiring certificate', reason: validity } : { description: 'has recovered', reason: '' };
-}
-
-/** @param {Record<string, string>} attributes */
-function describeRequestsEvent({ revision, 'problem.message': problem }) {
-  return problem
-    ? { description: 'is failing requests', reason: problem }
-    : { description: 'is no longer failing requests', reason: `revision ${revision} has recovered or stopped` };
-}
-
-/**
- * @param {'failed' | 'killed'} outcome
- * @param {Record<string, string>} attributes
- */
-function describeEndedTasks(outcome, { omitted, 'task.node': node, 'task.error': error, 'task.message': message }) {
-  const count = 1 + Number(omitted ?? 0);
-  return {
-    description: count > 1 ? `had ${formatNumber(count)} ${outcome} tasks, the last on ${node}` : `had a ${outcome} task on ${node}`,
-    reason: error ?? message ?? '',
-  };
-}
-
-/** Describes an event. `description` is displayed after the name. @param {v1.EventJson} event */
-export function describeEvent({ action, type, attributes = [] }) {
-  const values = Object.fromEntries(attributes.map(({ key, value }) => [key, value ?? '']));
-  const changes = ['image', 'replicas', 'availability', 'role', 'state']
-    .filter((field) => `${field}.new` in values)
-    .map((field) => ({ field, before: values[`${field}.old`], after: values[`${field}.new`] }));
-  const lifecycleLabel = { create: type === 'node' ? 'joined' : 'was created', remove: 'was removed' }[action ?? ''];
-  return {
-    name: values.name ?? '',
-    by: values.by === LOCAL_OPERATOR ? 'local' : (values.by ?? ''),
-    description: lifecycleLabel ?? UPDATE_STATE_LABELS[values['updatestate.new'] ?? ''] ?? 'changed',
-    reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
-    changes,
-    ...(action === 'task-failed' ? describeEndedTasks('failed', values) : {}),
-    ...(action === 'task-killed' ? describeEndedTasks('killed', values) : {}),
-    ...(action === 'hook-failed'
-      ? { description: `had a failed stop hook on ${values['task.node']}`, reason: values['task.hook'] ?? '' }
-      : {}),
-    ...('run.result' in values ? { description: `failed its run ${values['run.number']}`, reason: values['run.error'] ?? '' } : {}),
-    ...(type === 'domain' ? describeDomainEvent(values) : {}),
-    ...(type === 'service' && 'problem.new' in values ? describeRequestsEvent(values) : {}),
-  };
 }
 
 /**

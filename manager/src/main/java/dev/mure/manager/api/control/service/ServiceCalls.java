@@ -23,6 +23,7 @@ import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.rollout.Predecessors;
 import dev.mure.manager.planning.rollout.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -205,10 +206,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             TaskFailures.recent(state, revision.getServiceId(), state.clockMillis()).stream()
                     .filter(failed -> failed.getTask().getRevision() == revision.getNumber())
                     .forEach(view::addFailedTasks);
-            state.revisionsOf(revision.getServiceId())
-                    .stream()
-                    .filter(other -> other.getNumber() < revision.getNumber())
-                    .reduce((older, newer) -> newer)
+            Predecessors.of(state, revision)
                     .ifPresent(previous -> view.setPrevious(previous.getNumber())
                             .setRestart(CurrentSpec.differByRestart(previous, revision))
                             .addAllChanges(differences.between(state, previous, revision)));

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.stack;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.stack.DeploymentChanges;
 import dev.mure.manager.operations.stack.JobWarnings;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.operations.stack.StackRollbacks;
@@ -95,7 +96,7 @@ public final class StackViews {
         Optional<StackDeployment> current = history.completed().stream().findFirst();
         ListStackDeploymentsResponse.Builder response = ListStackDeploymentsResponse.newBuilder();
         for (StackDeployment deployment : stack.getHistoryList().reversed()) {
-            response.addDeploymentsBuilder().setDeployment(deployment.toBuilder().clearServices())
+            response.addDeploymentsBuilder().setDeployment(deployment.toBuilder().clearServices().clearChanges())
                     .setCurrent(current.equals(Optional.of(deployment)))
                     .setFailedRequests(history.failedRequests(deployment).orElse(""))
                     .addAllChanges(DeploymentChanges.of(history, deployment))

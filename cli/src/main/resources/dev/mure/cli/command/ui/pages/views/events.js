@@ -3,8 +3,9 @@
 
 import { useCluster } from '../cluster/hooks.js';
 import { CONNECTING, liveLabel, subscribe } from '../cluster/subscribe.js';
-import { Changes, PageHeader, Panel } from '../components/panels.js';
-import { describeEvent, formatTime, pluralize } from '../format.js';
+import { PageHeader, Panel } from '../components/panels.js';
+import { describeEvent, showsText } from '../events.js';
+import { pluralize } from '../format.js';
 import { html, useEffect, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
 
@@ -50,18 +51,17 @@ function useEvents() {
 }
 
 /** @param {{event: DescribedEvent, exists: boolean}} props */
-function EventRow({ event: { at, type, id, name, description, reason, changes, by }, exists }) {
+function EventRow({ event: { at, time, type, id, name, description, reason, changes, by, requested }, exists }) {
   const href = type === 'node' ? routeTo('nodes', id) : routeTo('services', name);
+  const label = exists ? html`<a class="name" data-row href=${href}>${name}</a>` : html`<b>${name}</b>`;
   return html`
     <tr>
-      <td class="muted when"><time datetime=${at}>${formatTime(at)}</time></td>
-      <td class="muted wide">${type}</td>
+      <td class="muted when"><time datetime=${at}>${time}</time></td>
       <td>
-        ${exists ? html`<a class="name" data-row href=${href}>${name}</a>` : html`<b>${name}</b>`} ${description}
-        ${reason && html`<span class="muted">: ${reason}</span>`}
-        <${Changes} changes=${changes} />
+        <span class="muted">${type}</span> ${label} ${description}${reason && html`<span class="muted">: ${reason}</span>`}
+        ${changes.length > 0 && html`<ul class="changes">${changes.map((line) => html`<li>${line}</li>`)}</ul>`}
       </td>
-      <td class=${by ? '' : 'muted'}>${by || 'the cluster'}</td>
+      <td class=${requested ? '' : 'muted'}>${by}</td>
     </tr>`;
 }
 
@@ -70,9 +70,7 @@ export function EventsPage() {
   const { events, error, label } = useEvents();
   const [query, setQuery] = useState('');
   const [limit, setLimit] = useState(PAGE_SIZE);
-  const matches = (events ?? []).filter(
-    (item) => !query || `${item.type} ${item.name} ${item.description} ${item.by}`.toLowerCase().includes(query.toLowerCase()),
-  );
+  const matches = (events ?? []).filter((item) => !query || showsText(item, query));
   const shown = matches.slice(0, limit);
   const existingIds = new Set([...(snapshot?.services ?? []), ...(snapshot?.nodes ?? [])].map((item) => item.id));
   /** @param {DescribedEvent | undefined} event */
@@ -85,10 +83,10 @@ export function EventsPage() {
       subtitle=${error ?? 'Events are retained for one day. Of tasks, only failures are listed.'} />
     <${Panel} title="Events" note="newest first, ${label}" toolbar=${toolbar}>
       <table class="events">
-        <thead><tr><th>Time</th><th class="wide">Type</th><th>Event</th><th>User</th></tr></thead>
+        <thead><tr><th>Time</th><th>Event</th><th>User</th></tr></thead>
         <tbody>
           ${shown.flatMap((event, index) => [
-            dayOf(event) !== dayOf(shown[index - 1]) && html`<tr key=${dayOf(event)} class="day"><td colspan="4">${dayOf(event)}</td></tr>`,
+            dayOf(event) !== dayOf(shown[index - 1]) && html`<tr key=${dayOf(event)} class="day"><td colspan="3">${dayOf(event)}</td></tr>`,
             html`<${EventRow} key=${event.key} event=${event} exists=${existingIds.has(event.id)} />`,
           ])}
         </tbody>

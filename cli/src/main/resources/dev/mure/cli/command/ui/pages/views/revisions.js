@@ -48,7 +48,8 @@ export function Revisions({ service, summary, index, onShowLog, onShowTaskLog })
     <${Section} title="Revisions" note="newest first">
       <ol class="sheet revisions">
         ${data?.revisions?.map((view) => {
-          const { revision = {}, current, runningTasks, release, failures, restart } = view;
+          const { revision = {}, current, runningTasks, release, failures, restart, previous } = view;
+          const skipsRevisions = previous && Number(previous) !== Number(revision.number) - 1;
           const changes = restart ? undefined : view.changes;
           const counts = [runningTasks && pluralize(runningTasks, 'task'), failures && pluralize(Number(failures.count), 'failure')];
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
@@ -59,6 +60,7 @@ export function Revisions({ service, summary, index, onShowLog, onShowTaskLog })
                 <small>${joinNonEmpty([...counts, formatAge(revision.meta?.createdAt, wallNow())], ' · ')}</small>
               </p>
               <${Release} release=${release} />
+              ${skipsRevisions && html`<p class="muted">after revision ${previous}</p>`}
               <div>
                 ${changes ? html`<${Changes} changes=${changes} />` : html`<code class="muted">${revision.task?.container?.image}</code>`}
                 <button class="quiet" aria-label="Logs of revision ${revision.number}" onClick=${() => onShowLog(revision.number ?? '')}>Logs</button>

@@ -1,30 +1,25 @@
-package dev.mure.manager.operations.service;
+package dev.mure.manager.state.spec;
 
-import dev.mure.manager.operations.SentFields;
-import dev.mure.manager.planning.service.TaskPolicies;
-import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Job;
-import dev.mure.v1.PreviousSpec;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
-import dev.mure.v1.TaskSpec;
-import java.util.Optional;
+import dev.mure.v1.ServiceVersion;
 
 /**
  * Converts between a spec and the parts of it that are stored in the service object. The task spec is stored in a
  * revision.
  */
-final class StoredSpec {
+public final class StoredSpec {
 
     private StoredSpec() {}
 
     /** Copies everything except the name and the task spec from a complete spec into the service. */
-    static Service.Builder copyInto(Service.Builder service, ServiceSpec spec) {
+    public static Service.Builder copyInto(Service.Builder service, ServiceSpec spec) {
         service.clearLabels()
                 .addAllLabels(spec.getLabelsList())
                 .setUpdate(spec.getUpdate())
@@ -61,7 +56,7 @@ final class StoredSpec {
     }
 
     /** Returns the parts of the spec that the service holds; the inverse of {@link #copyInto}. */
-    static ServiceSpec.Builder of(Service service) {
+    public static ServiceSpec.Builder of(Service service) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder()
                 .setName(service.getName())
                 .addAllLabels(service.getLabelsList())
@@ -93,15 +88,9 @@ final class StoredSpec {
         return service.hasGlobal() ? spec.setGlobal(service.getGlobal()) : spec.setReplicated(service.getReplicated());
     }
 
-    /** Records the spec of a service that is about to change, and the revision that will then be current. */
-    static PreviousSpec.Builder previous(ClusterState state, Service service, long nextRevision) {
-        Optional<Revision> revision = state.currentRevision(service);
-        TaskSpec none = TaskSpec.getDefaultInstance();
-        return PreviousSpec.newBuilder()
-                .setSpec(of(service)
-                        .setTask(TaskPolicies.withPolicies(none, revision.map(Revision::getTask).orElse(none))))
-                .setRevision(service.getRevision())
-                .addAllSentFields(SentFields.of(service, revision).fields())
-                .setNextRevision(nextRevision);
+    /** Returns the whole spec with the revision's tasks, and its image digest. */
+    public static ServiceVersion version(Service service, Revision revision) {
+        return ServiceVersion.newBuilder().setSpec(of(service).setTask(revision.getTask()))
+                .setImageDigest(revision.getImageDigest()).build();
     }
 }

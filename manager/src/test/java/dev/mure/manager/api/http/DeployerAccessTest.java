@@ -22,15 +22,18 @@ import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PlanStackRequest;
+import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PlanStackRollbackRequest;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.RenewClientCertificateRequest;
 import dev.mure.v1.RollBackStackRequest;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
@@ -91,6 +94,26 @@ class DeployerAccessTest extends HttpServerFixture {
                 client.send(parts[0], parts[1], "", new byte[0]);
                 assertThat(client.readHead().status()).as(route).isEqualTo(403);
             }
+        }
+    }
+
+    @Test
+    void aPlanTokenWorksForItsStackAndGrantsNoOther() throws IOException {
+        // A deployer has to wait for an admin's deployment.
+        NamedObject.Builder shop =
+                manager.state.current().objectNamed(NamedObject.KindCase.STACK, "shop").orElseThrow().toBuilder();
+        shop.getStackBuilder().getRolloutBuilder().setState(RolloutState.ROLLOUT_STATE_COMPLETED);
+        manager.state.apply(Mutation.newBuilder().setPutObject(shop).build());
+
+        for (String stack : List.of("shop", "billing")) {
+            DeployStackRequest.Builder request = deployment(stack, "web:2").toBuilder();
+            String token = PlanStackResponse.parseFrom(
+                    call(ADMIN, PlanStackRequest.newBuilder().setDeployment(request).build()).body()).getPlanToken();
+            boolean own = stack.equals("shop");
+
+            assertThat(call(CI, request.setPlanToken("0".repeat(token.length())).build()).status())
+                    .isEqualTo(own ? 409 : 403);
+            assertThat(call(CI, request.setPlanToken(token).build()).status()).isEqualTo(own ? 200 : 403);
         }
     }
 

@@ -78,8 +78,7 @@ class MaintenanceSimulationTest {
                 StackService.Builder client = add(stack, "client-of-" + dependency, SimulatedImage.GOOD.tagged(release))
                         .addDependsOn(STACK + '_' + dependency);
                 client.getSpecBuilder().getReplicatedBuilder().setReplicas(replicas);
-                client.getSpecBuilder().getTaskBuilder().getContainerBuilder().addEnv("CLIENT=1")
-                        .setStopGracePeriod(Durations.fromMillis(simulation.faults().graceMillis()));
+                client.getSpecBuilder().getTaskBuilder().getContainerBuilder().addEnv("CLIENT=1");
             }
             while (simulation.leader().isEmpty()) {
                 pass(100, replicas == 0 ? migration : "");
@@ -89,9 +88,10 @@ class MaintenanceSimulationTest {
             pass(1_000, replicas == 0 ? migration : "");
         }
 
-        private static StackService.Builder add(StackSpec.Builder stack, String name, String image) {
+        private StackService.Builder add(StackSpec.Builder stack, String name, String image) {
             StackService.Builder service = stack.addServicesBuilder();
-            service.getSpecBuilder().setName(STACK + '_' + name).getTaskBuilder().getContainerBuilder().setImage(image);
+            service.getSpecBuilder().setName(STACK + '_' + name).getTaskBuilder().getContainerBuilder().setImage(image)
+                    .setStopGracePeriod(Durations.fromMillis(simulation.faults().graceMillis()));
             return service;
         }
 

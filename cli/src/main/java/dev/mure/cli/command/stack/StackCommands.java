@@ -15,13 +15,17 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeWriter;
 import dev.mure.docker.StackLabel;
+import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ExportStackRequest;
 import dev.mure.v1.ExportStackResponse;
+import dev.mure.v1.Label;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.ListTasksResponse;
 import dev.mure.v1.ServiceView;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -160,8 +164,26 @@ public final class StackCommands implements CommandGroup {
             StaleReads.printNotice(invocation, exported.getStaleness(), exported.getIndex());
             invocation.warn(exported.getWarningsList());
             invocation.out().append(
-                    ComposeWriter.write(exported.getStack(), ExtensionTable.flagKeys(invocation.environment())));
+                    ComposeWriter.write(withImageLabels(exported.getStack()),
+                            ExtensionTable.flagKeys(invocation.environment())));
             return ExitCode.OK;
+        }
+
+        /**
+         * Gives each image with a digest the label that its file implies, so that the file need not spell one out. A
+         * deployment of the digest that a service runs keeps the stored label.
+         */
+        private static StackSpec withImageLabels(StackSpec stack) {
+            StackSpec.Builder labelled = stack.toBuilder();
+            for (StackService.Builder service : labelled.getServicesBuilderList()) {
+                String image = service.getSpec().getTask().getContainer().getImage();
+                for (Label.Builder label : service.getSpecBuilder().getLabelsBuilderList()) {
+                    if (label.getKey().equals(StackLabel.IMAGE_KEY) && ImageName.parse(image).digest().isPresent()) {
+                        label.setValue(image);
+                    }
+                }
+            }
+            return labelled.build();
         }
     }
 }

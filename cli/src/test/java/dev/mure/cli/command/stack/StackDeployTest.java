@@ -398,4 +398,15 @@ class StackDeployTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err().lines().findFirst().orElseThrow()).matches("mure: .*compose.yml:" + error);
     }
+
+    @Test
+    void theListNamesServicesThatWereChangedByHand() {
+        StackView.Builder stack = StackView.newBuilder().setName("shop");
+        stubStack(stack);
+        List.of("a", "b", "c", "d", "e").forEach(name -> stack.addChangedByHandBuilder().setName("shop_" + name));
+        stubStack(stack);
+
+        assertThat(mure("stack", "ls").out()).doesNotContain("HAND");
+        assertThat(mure("stack", "ls").out()).contains("CHANGED BY HAND", "shop_a, shop_b, shop_c and 2 more");
+    }
 }

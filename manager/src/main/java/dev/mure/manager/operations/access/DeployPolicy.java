@@ -113,8 +113,9 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     public Service requireMember(String name) throws RejectedException {
         return state.serviceByName(name)
                 .filter(service -> StackLabel.belongsTo(service.getLabelsList(), scope.getStack()))
-                .orElseThrow(() -> denied("is not a service of stack " + scope.getStack()
-                        + ": an admin must deploy this once"));
+                .orElseThrow(() -> denied((deployedSettings(name).getFingerprintsCount() > 0
+                        ? "was removed by hand"
+                        : "is not a service of stack " + scope.getStack()) + ": an admin must deploy this once"));
     }
 
     /** Checks all that the rollback of a deployment would restore. */
@@ -161,18 +162,39 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
         ServiceSpec before = currentSpec(service);
         ServiceSpec after = storedForm(service, before, requested);
         if (after.hasReplicated() && before.hasReplicated() && !requested.getReplicated().hasReplicas()
-                && !deployedSettings(service).getNamesReplicas()) {
+                && !deployedSettings(service.getName()).getNamesReplicas()) {
             // Files that never had a number of replicas keep the current one.
             after = after.toBuilder().setReplicated(before.getReplicated()).build();
         }
         ServiceSpec restricted = AllowedFields.withRestrictions(before, after);
-        if (labelsItsImage(after)) {
-            checkFields(withoutImageLabel(restricted), withoutImageLabel(after));
-        } else {
-            checkFields(restricted, after);
+        try {
+            if (labelsItsImage(after)) {
+                checkFields(withoutImageLabel(restricted), withoutImageLabel(after));
+            } else {
+                checkFields(restricted, after);
+            }
+            checkValues(withStoppedRun(service, before), after);
+        } catch (RejectedException rejection) {
+            throw withManualChanges(rejection, service, before, after);
         }
-        checkValues(withStoppedRun(service, before), after);
         checkFallback(service, before);
+    }
+
+    /** Says which of the denied fields were changed by hand, because the deployer may not have touched them. */
+    private RejectedException withManualChanges(RejectedException rejection, Service service, ServiceSpec before,
+            ServiceSpec after) {
+        Denial denial = rejection.denial().orElseGet(Denial::getDefaultInstance);
+        List<String> settings = ManualChanges.overwritten(deployedSettings(service.getName()), before, after).stream()
+                .filter(path -> denial.getFieldsList().stream().anyMatch(field -> overlap(field, path)))
+                .map(ManualChanges::describe).distinct().toList();
+        return settings.isEmpty()
+                ? rejection
+                : new RejectedException(denial.toBuilder().setReason(denial.getReason()
+                        + " (changed by hand since the last deployment: " + String.join(", ", settings) + ")").build());
+    }
+
+    private static boolean overlap(String path, String other) {
+        return (path + '.').startsWith(other + '.') || other.startsWith(path + '.');
     }
 
     /** A step still aims at a bad release if the last good one is beyond the scope, unless the rollback returns to a whole deployment. */
@@ -200,12 +222,16 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
                 storedForm(service, before, restoredSpec(Rotations.keep(state, step.getBefore()), service, before));
         // A deployer may lift its own restrictions, but none that an admin has added since.
         boolean ownChange = wasChecked && ManualChanges.overwritten(step.getDeployed(), before, after).isEmpty();
-        checkFields(withoutImageLabel(before),
-                withoutImageLabel(ownChange ? AllowedFields.withRestrictions(after, before) : after));
         boolean updatedSince =
                 service.getRevision() != step.getRevision() && service.getRevision() != step.getBefore().getRevision();
-        if (!wasChecked || updatedSince) {
-            checkValues(before, after);
+        try {
+            checkFields(withoutImageLabel(before),
+                    withoutImageLabel(ownChange ? AllowedFields.withRestrictions(after, before) : after));
+            if (!wasChecked || updatedSince) {
+                checkValues(before, after);
+            }
+        } catch (RejectedException rejection) {
+            throw withManualChanges(rejection, service, before, after);
         }
     }
 
@@ -313,15 +339,15 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     }
 
     private boolean isAbandonedJob(Service service) {
-        long unfinished = deployedSettings(service).getUnfinishedRevision();
+        long unfinished = deployedSettings(service.getName()).getUnfinishedRevision();
         // A rotation gives the job a new revision in the same run.
         return service.hasJob() && (unfinished == service.getRevision() || (unfinished > 0
                 && CurrentSpec.run(state, service.getId(), unfinished) == new CurrentSpec(state, service).run()));
     }
 
-    private DeployedSettings deployedSettings(Service service) {
+    private DeployedSettings deployedSettings(String service) {
         return state.objectNamed(KindCase.STACK, scope.getStack())
-                .map(stack -> StackStates.deployed(stack.getStack()).get(service.getName()))
+                .map(stack -> StackStates.deployed(stack.getStack()).get(service))
                 .orElse(DeployedSettings.getDefaultInstance());
     }
 }

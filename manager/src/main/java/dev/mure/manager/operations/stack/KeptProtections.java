@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -117,7 +118,7 @@ final class KeptProtections {
             targetCurrentVersion(step);
         }
         ServiceSpec spec = step.getBefore().getSpec();
-        step.getBeforeBuilder().setSpec(withDomain(spec, change.withoutLoss()));
+        ManualChanges.replaceSpec(step.getBeforeBuilder(), withDomain(spec, change.withoutLoss()));
         targets.put(change.address(), change.withoutLoss());
         if (change.isLoss()) {
             Domain unprotected = change.after().toBuilder().setName(change.name()).build();

@@ -12,7 +12,6 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.SettingNames;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Service;
@@ -114,10 +113,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
 
     /** Describes an overwritten setting. A variable gets only its name. */
     private static String describe(String path, List<String> differences) {
-        if (ManualChanges.isContent(path)) {
-            return "the content of " + path;
-        }
-        String setting = SettingNames.of(path);
+        String setting = ManualChanges.describe(path);
         return differences.stream().filter(line -> line.startsWith(setting + ": ") && !path.contains(".env."))
                 .findFirst().orElse(setting);
     }

@@ -199,8 +199,9 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
     }
 
     private static void setRevision(ServiceVersion.Builder version, ServiceSpec settings, Revision revision) {
-        version.setSpec(settings.toBuilder().setTask(TaskPolicies.withPolicies(revision.getTask(), settings.getTask())))
-                .setRevision(revision.getNumber()).setImageDigest(revision.getImageDigest())
+        ManualChanges.replaceSpec(version, settings.toBuilder()
+                .setTask(TaskPolicies.withPolicies(revision.getTask(), settings.getTask())).build());
+        version.setRevision(revision.getNumber()).setImageDigest(revision.getImageDigest())
                 .setMessage(revision.getMessage()).clearImageDetails();
         if (revision.hasImageDetails()) {
             version.setImageDetails(revision.getImageDetails());

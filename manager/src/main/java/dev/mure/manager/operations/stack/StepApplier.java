@@ -7,6 +7,7 @@ import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
@@ -75,7 +76,11 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         recordRollbackTarget(step, current, target);
         step.clearDeployed();
         if (!removesService && target.hasDeployed()) {
-            step.setDeployed(target.getDeployed());
+            // The result may differ from the plan's, for example in the number that a published port gets.
+            step.setDeployed(rollingBack
+                    ? target.getDeployed()
+                    : ManualChanges.record(new ServiceViews(transaction.state()).spec(serviceOf(step).orElseThrow()),
+                            target.getDeployed().getNamesReplicas()));
         }
         markStarted(step);
     }

@@ -124,6 +124,8 @@ public final class Explanations {
                         || !StackStates.keptServices(stack.getStack().getRollout()).isEmpty())
                 .sorted(Comparator.comparing(NamedObject::getName))
                 .flatMap(this::findDeployment).forEach(findings::add);
+        state.objects(NamedObject.KindCase.STACK).stream().sorted(Comparator.comparing(NamedObject::getName))
+                .flatMap(this::findManualChanges).forEach(findings::add);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())
                 .filter(finding -> !isLostTask(finding))
@@ -150,6 +152,7 @@ public final class Explanations {
         if (stack.isPresent()) {
             findings.addAll(ContainedFailureCauses.ofStack(stack.get(), managers));
             findDeployment(stack.get()).forEach(findings::add);
+            findManualChanges(stack.get()).forEach(findings::add);
         }
         members.forEach(member -> findings.addAll(find(member)));
         return render(findings);
@@ -157,6 +160,11 @@ public final class Explanations {
 
     private Stream<Finding> findDeployment(NamedObject stack) {
         return DeploymentCauses.of(state, stack).stream()
+                .map(cause -> new Finding(Subject.STACK, stack.getId(), stack.getName(), cause));
+    }
+
+    private Stream<Finding> findManualChanges(NamedObject stack) {
+        return ManualChangeCauses.of(state, stack).stream()
                 .map(cause -> new Finding(Subject.STACK, stack.getId(), stack.getName(), cause));
     }
 

@@ -179,7 +179,7 @@ public record KeptUpgrades(ClusterState state, StackRollout deployment) {
     private void yieldPorts(StackStep.Builder step, Set<String> kept) {
         for (StackStep heir : deployment.getStepsList()) {
             if (kept.contains(heir.getServiceName()) && heir.getTakesOverFromList().contains(step.getServiceName())) {
-                step.getBeforeBuilder().setSpec(ResourceHandovers.withoutPortsOf(
+                ManualChanges.replaceSpec(step.getBeforeBuilder(), ResourceHandovers.withoutPortsOf(
                         ResourceHandovers.currentSpec(state, heir.getServiceName()), step.getBefore().getSpec()));
                 step.addRollbackWarnings("service " + step.getServiceName() + " does not get back the ports that "
                         + heir.getServiceName() + " has now");

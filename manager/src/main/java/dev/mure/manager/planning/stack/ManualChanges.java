@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import dev.mure.manager.state.spec.FileReference;
+import dev.mure.spec.SettingNames;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
@@ -13,14 +14,18 @@ import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Label;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.Share;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
@@ -31,6 +36,9 @@ public final class ManualChanges {
 
     /** The path of the number of replicas. */
     public static final String REPLICAS = "replicated.replicas";
+
+    /** Stands for a setting that was removed, and whose path only the record's checksum remembers. */
+    private static final String UNNAMED = "";
 
     private static final Map<String, Long> DEFAULTS = flatten(SpecDefaults.complete(ServiceSpec.getDefaultInstance())
             .toBuilder().setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.VIP)).build());
@@ -52,7 +60,13 @@ public final class ManualChanges {
         return DeployedSettings.newBuilder()
                 .addAllFingerprints(new TreeSet<>(settings.values()))
                 .setNamesReplicas(specifiesReplicas)
+                .setChecksum(checksum(stored, specifiesReplicas))
                 .build();
+    }
+
+    private static int checksum(ServiceSpec spec, boolean withReplicas) {
+        ServiceSpec.Builder compared = spec.toBuilder().setTask(spec.getTask().toBuilder().clearForceUpdate());
+        return (int) crc((withReplicas ? compared : compared.clearReplicated()).build().toByteArray());
     }
 
     /**
@@ -64,8 +78,7 @@ public final class ManualChanges {
         if (deployed.getFingerprintsCount() == 0) {
             return List.of();
         }
-        Map<Long, Long> recorded = new TreeMap<>();
-        deployed.getFingerprintsList().forEach(fingerprint -> recorded.put(fingerprint >>> Integer.SIZE, fingerprint));
+        Map<Long, Long> recorded = byPathChecksum(deployed);
         Map<String, Long> currentSettings = settings(current);
         Map<String, Long> nextSettings = settings(next);
         SortedSet<String> paths = new TreeSet<>(currentSettings.keySet());
@@ -77,6 +90,72 @@ public final class ManualChanges {
                 .filter(path -> !isContent(path)
                         || (currentSettings.containsKey(path) && nextSettings.containsKey(path)))
                 .toList();
+    }
+
+    /**
+     * Lists the settings that differ from the record, except for a replica count that the files omit.
+     *
+     * @param earlier specs in which to look for the paths of settings that were removed
+     */
+    static SortedSet<String> changed(DeployedSettings deployed, ServiceSpec current,
+            Supplier<Stream<ServiceSpec>> earlier) {
+        SortedSet<String> paths = new TreeSet<>();
+        // Every overview asks this of every service, and nearly all are unchanged.
+        if (checksum(current, deployed.getNamesReplicas()) == deployed.getChecksum()) {
+            return paths;
+        }
+        Map<Long, Long> removed = byPathChecksum(deployed);
+        settings(current).forEach((path, fingerprint) -> {
+            Long recorded = removed.remove(fingerprint >>> Integer.SIZE);
+            // A secret that only one side has counts as a change of the list of secrets.
+            if (!fingerprint.equals(recorded) && (recorded != null || !isContent(path))) {
+                paths.add(path);
+            }
+        });
+        if (!removed.isEmpty()) {
+            Stream.concat(Stream.of(DEFAULTS), earlier.get().map(ManualChanges::settings))
+                    .flatMap(settings -> settings.keySet().stream()).forEach(path -> {
+                        if (removed.remove(crc(utf8(path))) != null && !isContent(path)) {
+                            paths.add(path);
+                        }
+                    });
+        }
+        if (!removed.isEmpty()) {
+            paths.add(UNNAMED);
+        }
+        if (!deployed.getNamesReplicas()) {
+            paths.remove(REPLICAS);
+        }
+        return paths;
+    }
+
+    /** Gives a rollback's target another spec, and keeps that difference from counting as a change made by hand. */
+    public static void replaceSpec(ServiceVersion.Builder version, ServiceSpec spec) {
+        if (version.getDeployed().getFingerprintsCount() > 0 && !spec.equals(version.getSpec())) {
+            Set<Long> before = Set.copyOf(settings(version.getSpec()).values());
+            Set<Long> after = Set.copyOf(settings(spec).values());
+            Map<Long, Long> recorded = byPathChecksum(version.getDeployed());
+            before.stream().filter(old -> !after.contains(old)).forEach(old -> recorded.remove(old >>> Integer.SIZE));
+            after.stream().filter(next -> !before.contains(next))
+                    .forEach(next -> recorded.put(next >>> Integer.SIZE, next));
+            version.getDeployedBuilder().clearChecksum().clearFingerprints()
+                    .addAllFingerprints(new TreeSet<>(recorded.values()));
+        }
+        version.setSpec(spec);
+    }
+
+    private static Map<Long, Long> byPathChecksum(DeployedSettings deployed) {
+        Map<Long, Long> recorded = new TreeMap<>();
+        deployed.getFingerprintsList().forEach(fingerprint -> recorded.put(fingerprint >>> Integer.SIZE, fingerprint));
+        return recorded;
+    }
+
+    /** Names a setting for the user, without its value. */
+    public static String describe(String path) {
+        if (path.equals(UNNAMED)) {
+            return "a removed setting";
+        }
+        return isContent(path) ? "the content of " + path : SettingNames.of(path);
     }
 
     /** True if the path represents the content of a secret or config. */

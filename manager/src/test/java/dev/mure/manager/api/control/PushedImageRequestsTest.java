@@ -263,6 +263,9 @@ class PushedImageRequestsTest {
 
         DeployStackRequest.Builder again = stack("").setStack(exported.getStack()).setImageChoice(choice);
         assertThat(plannedChanges(again)).isEmpty();
+        again.getStackBuilder().getServicesBuilderList().forEach(service -> service.getSpecBuilder().getLabelsBuilder(0)
+                .setValue(service.getSpec().getTask().getContainer().getImage()));
+        assertThat(plannedChanges(again)).as("with the label that a compose file implies").isEmpty();
 
         again.getStackBuilder().getServicesBuilderList()
                 .forEach(service -> service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addEnv("A=1"));

@@ -14,6 +14,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.access.DeployerImages;
 import dev.mure.manager.operations.object.UpdateFile;
+import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.explain.Explanations;
@@ -493,5 +494,22 @@ class RestrictedDeploymentTest extends DeployerFixture {
         assertThat(explain()).isEmpty();
         setCertificates(certificate(Duration.ofDays(2)).setRenewableFor(Durations.fromDays(3)));
         assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aDenialSaysWhatWasChangedByHand() throws RejectedException {
+        shop.service("db", "db:1").deploySuccessfully().service("web", "web:2").deploySuccessfully();
+        assertDenied("web:3", mount(Mount.Type.BIND, "/srv", 1), "task.container.mounts");
+        assertThatThrownBy(this::deployFromCi).hasMessageNotContaining("by hand");
+
+        shop.updateManually("web", spec -> {
+            spec.getTaskBuilder().getResourcesBuilder().getLimitsBuilder().setMemoryBytes(1 << 30);
+            return container(c -> c.addEnv("A=1")).apply(spec);
+        }).advance(30).service("web", "web:3");
+        assertDenied(this::deployFromCi, ONCE, "(changed by hand since the last deployment: limit-memory)");
+        assertDenied(this::rollBackFromCi, "(changed by hand since the last deployment: limit-memory)");
+
+        shop.decide(new RemoveService("shop_db"));
+        assertDenied(this::deployFromCi, "service shop_db: was removed by hand", ONCE);
     }
 }

@@ -9,8 +9,13 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.stack.ExportedStack;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.stack.ChangedServices;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
@@ -19,6 +24,7 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.UpdateFileRequest;
+import dev.mure.v1.Urgency;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -194,5 +200,88 @@ class StackManualChangesTest {
         assertThat(shop.completeJob("web").deploy().getWarningsList())
                 .containsExactly(OVERWRITE_WARNING + "replicas: 1 -> 0");
         assertThat(replicaCount()).isZero();
+    }
+
+    private List<Explanation> explain() {
+        return new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all();
+    }
+
+    private List<String> notedChanges() {
+        return shop.view().getChangedByHandList().stream().map(ChangedServices::describe).toList();
+    }
+
+    static Stream<Arguments> notedSettings() {
+        UnaryOperator<ServiceSpec.Builder> memory = spec -> {
+            spec.getTaskBuilder().getResourcesBuilder().getLimitsBuilder().setMemoryBytes(1 << 30);
+            return spec;
+        };
+        return Stream.of(arguments(memory, "limit-memory"), arguments(env("A=hunter2"), "env A"),
+                arguments(env("A=1", "B=hunter2"), "env B"), arguments(env(), "env A"),
+                arguments(replicas(1), "replicas"), arguments(replicas(3), "replicas"), arguments(port(80), "publish"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("notedSettings")
+    void notesAChangeUntilItIsDeployedOver(UnaryOperator<ServiceSpec.Builder> change, String setting) throws Exception {
+        shop.service("web", "web:1", spec -> env("A=1").apply(replicas(2).apply(spec))).deploySuccessfully();
+        assertThat(notedChanges()).isEmpty();
+
+        shop.updateManually("web", change).advance(30);
+
+        String line = "service shop_web was changed by hand: " + setting;
+        assertThat(notedChanges()).containsExactly(line);
+        assertThat(explain()).singleElement().satisfies(note -> {
+            assertThat(note.getCause()).isEqualTo("changed-by-hand");
+            assertThat(note.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
+            assertThat(note.getDetailsList()).containsExactly(line);
+            assertThat(note.toString()).doesNotContain("hunter2");
+        });
+        assertThat(new ExportedStack(shop.state(), "shop").export().getWarningsList()).containsExactly(line);
+        assertThat(shop.deploySuccessfully().view().getChangedByHandList()).isEmpty();
+    }
+
+    @Test
+    void notesNeitherOmittedReplicasNorRestartsNorRollbacks() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully().updateManually("web", replicas(3))
+                .updateManually("web", spec -> spec.setTask(spec.getTask().toBuilder().setForceUpdate(1))).advance(30);
+        assertThat(explain()).isEmpty();
+
+        shop.service("web", "crash:2").deploy();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(notedChanges()).isEmpty();
+    }
+
+    @Test
+    void notesContentAndARemovalAlsoAfterAFailedDeployment() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").service("api", "api:1")
+                .deploySuccessfully();
+        shop.updateManually("api", env("A=1")).advance(30).service("api", "crash:2").deploy();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        shop.decide(new RemoveService("shop_db"));
+        shop.decide(new UpdateFile("version", UpdateFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG)
+                .setFile("shop_site").setData(ByteString.copyFromUtf8("two")).build()));
+
+        assertThat(notedChanges()).containsExactly("service shop_api was changed by hand: env A",
+                "service shop_db was removed by hand",
+                "service shop_web was changed by hand: the content of config shop_site");
+    }
+
+    @Test
+    void readsARecordOfAnOlderRelease() throws Exception {
+        shop.service("web", "web:1").config("site", "one", "web").deploySuccessfully();
+        NamedObject.Builder stored = shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().toBuilder();
+        stored.getStackBuilder().getRolloutBuilder().getStepsBuilder(0).getDeployedBuilder().clearChecksum();
+        shop.cluster.put(stored.clearMeta().build());
+
+        assertThat(shop.updateManually("web", replicas(3)).view().getChangedByHandList()).isEmpty();
+        assertThat(shop.updateManually("web", env("A=1")).view().getChangedByHandList()).hasSize(1);
+    }
+
+    @Test
+    void aPortThatIsNumberedOutOfOrderIsNoChange() throws Exception {
+        shop.service("a", "db:1").service("b", "web:1", port(0), "a").service("c", "web:1", port(0))
+                .deploySuccessfully();
+
+        assertThat(notedChanges()).isEmpty();
     }
 }

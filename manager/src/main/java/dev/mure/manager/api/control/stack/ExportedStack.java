@@ -1,7 +1,6 @@
 package dev.mure.manager.api.control.stack;
 
 import dev.mure.client.outcome.CurrentRollout;
-import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.PinnedNetworks;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.StackMembers;
@@ -9,6 +8,7 @@ import dev.mure.manager.operations.stack.StackObjects;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ChangedServices;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
@@ -18,7 +18,6 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.ExportStackResponse;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Stack;
@@ -45,6 +44,8 @@ public record ExportedStack(ClusterState state, String name) {
         if (StackStates.isInProgress(stored.getRollout())) {
             response.addWarnings("stack " + name + " is being changed: this is the current state of its services");
         }
+        StackMembers.findRecord(state, name).stream().flatMap(object -> ChangedServices.of(state, object).stream())
+                .map(ChangedServices::describe).forEach(response::addWarnings);
         StackSpec.Builder stack = response.getStackBuilder().setName(name);
         StackMembers.objects(state, name).forEach(object -> add(stack, object));
         StackMembers.backups(state, name).forEach(record -> stack.addVolumesBuilder().setName(record.getName())
@@ -55,7 +56,9 @@ public record ExportedStack(ClusterState state, String name) {
         for (Service service : services) {
             ServiceSpec spec = new ServiceViews(state).spec(service);
             ServiceSpec.Builder exported = withoutIds(spec).toBuilder();
-            state.currentRevision(service).ifPresent(revision -> addDigest(exported, revision));
+            // Always with the digest, because the tag may move between the export and its deployment.
+            state.currentRevision(service).map(PushedImages::exactReference)
+                    .ifPresent(exported.getTaskBuilder().getContainerBuilder()::setImage);
             // Omit the default, because deploying an export that specifies it would reset the replica count.
             if (spec.getReplicated().getReplicas() == 1
                     && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
@@ -80,16 +83,6 @@ public record ExportedStack(ClusterState state, String name) {
                             + " has a paused update; deploying this file resumes it"));
         }
         return response.build();
-    }
-
-    /** Always adds the digest, because the tag may move between the export and its deployment. */
-    private static void addDigest(ServiceSpec.Builder spec, Revision revision) {
-        String image = PushedImages.exactReference(revision);
-        if (PushedImages.isExactReference(image, revision)) {
-            spec.getTaskBuilder().getContainerBuilder().setImage(image);
-            spec.getLabelsBuilderList().stream().filter(label -> label.getKey().equals(StackLabel.IMAGE_KEY))
-                    .forEach(label -> label.setValue(image));
-        }
     }
 
     private static void add(StackSpec.Builder stack, NamedObject object) {

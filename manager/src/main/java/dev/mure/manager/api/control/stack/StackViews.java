@@ -16,6 +16,7 @@ import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.rollout.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ChangedServices;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.KeptUpgrades;
 import dev.mure.manager.planning.stack.ReadySteps;
@@ -116,6 +117,7 @@ public final class StackViews {
         StackView.Builder view = summary(rollout).setName(name).setCanRollBack(rollback.isPresent())
                 .addAllWarnings(JobWarnings.of(state, rollout, nowMillis))
                 .addAllWarnings(StackStates.rollbackWarnings(rollout))
+                .addAllChangedByHand(ChangedServices.of(state, object))
                 .setAdvice(DowngradeAdvice.describe(state, rollout));
         rollback.ifPresent(target -> view.addAllRollbackTargets(StackRollbackPlan.describeTargets(state, target)));
         SortedMap<String, StepStatus> statuses = StepEvaluator.evaluate(state, rollout, nowMillis);

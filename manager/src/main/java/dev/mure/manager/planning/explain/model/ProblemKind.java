@@ -55,7 +55,7 @@ public enum ProblemKind {
     // Problems of an update.
     UPDATE_FAILED, UPDATE_STUCK, CANARY_WAITS, STAGE_WAITS, UPDATE_PAUSED, ROLLED_BACK, UPDATE_JUDGED_BAD,
     // Problems of a stack deployment.
-    DEPLOYMENT_RUNNING, DEPLOYMENT_ROLLED_BACK, DEPLOYMENT_ROLLBACK_FAILED,
+    DEPLOYMENT_RUNNING, DEPLOYMENT_ROLLED_BACK, DEPLOYMENT_ROLLBACK_FAILED, CHANGED_BY_HAND,
     // Problems of an import from Docker Swarm.
     IMPORT_RUNNING, IMPORT_INTERRUPTED,
     // Problems of a volume's backups.

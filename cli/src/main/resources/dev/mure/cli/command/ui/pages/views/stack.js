@@ -135,6 +135,7 @@ export function StackPage({ name }) {
         ['By', stack.author],
         ['Started', formatAge(stack.startedAt, wallNow())],
         ['Finished', formatAge(stack.endedAt, wallNow())],
+        ['Changed by hand', stack.changedByHand?.map((service) => service.name).join(', ')],
       ]
     : [['By', 'a Docker client']];
   const dependencies = steps.map((item) => [item.name, item.dependsOn && `after ${joinNonEmpty(item.dependsOn)}`]);

@@ -1,0 +1,81 @@
+package dev.mure.manager.planning.stack;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.StoredSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ChangedService;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds the services of a stack that were changed or removed by hand since its last deployment. */
+public final class ChangedServices {
+
+    private ChangedServices() {}
+
+    /** Returns them by name; none while a deployment or rollback is changing them itself. */
+    public static List<ChangedService> of(ClusterState state, NamedObject stack) {
+        StackRollout rollout = stack.getStack().getRollout();
+        if (StackStates.isInProgress(rollout) || stack.getStack().getRemoved()) {
+            return List.of();
+        }
+        List<ChangedService> changed = new ArrayList<>();
+        boolean hasServices = false;
+        for (StackStep step : rollout.getStepsList()) {
+            if (step.getDeployed().getFingerprintsCount() == 0 || step.getProgress() != StackStep.Progress.DONE) {
+                continue;
+            }
+            Optional<Service> service = state.serviceByName(step.getServiceName())
+                    .filter(found -> StackLabel.belongsTo(found.getLabelsList(), stack.getName()));
+            hasServices |= service.isPresent();
+            List<String> settings = service.map(found -> settings(state, stack.getName(), found, step.getDeployed()))
+                    .orElse(List.of());
+            if (service.isEmpty() || !settings.isEmpty()) {
+                changed.add(ChangedService.newBuilder().setName(step.getServiceName()).addAllSettings(settings)
+                        .setRemoved(service.isEmpty()).build());
+            }
+        }
+        changed.sort(Comparator.comparing(ChangedService::getName));
+        return hasServices ? changed : List.of();
+    }
+
+    /** Returns, for example, {@code service shop_web was changed by hand: limit-memory}. */
+    public static String describe(ChangedService service) {
+        return "service " + service.getName() + (service.getRemoved()
+                ? " was removed by hand"
+                : " was changed by hand: " + String.join(", ", service.getSettingsList()));
+    }
+
+    private static List<String> settings(ClusterState state, String stack, Service service,
+            DeployedSettings deployed) {
+        ServiceSpec spec = StoredSpec.of(service)
+                .setTask(state.currentRevision(service).orElseGet(Revision::getDefaultInstance).getTask()).build();
+        return ManualChanges.changed(deployed, spec, () -> earlierSpecs(state, service)).stream()
+                .filter(path -> !ManualChanges.isContent(path) || FileReference.in(spec.getTask())
+                        .filter(file -> file.toString().equals(path)).flatMap(file -> file.in(state).stream())
+                        .anyMatch(version -> wasUpdated(version, stack)))
+                .map(ManualChanges::describe).distinct().toList();
+    }
+
+    private static Stream<ServiceSpec> earlierSpecs(ClusterState state, Service service) {
+        return Stream.concat(Stream.of(service.getPrevious().getSpec()), state.revisionsOf(service.getId()).stream()
+                .map(revision -> ServiceSpec.newBuilder().setTask(revision.getTask()).build()));
+    }
+
+    /** The files do not have the content of an external secret or config, so a change of it is no deviation. */
+    private static boolean wasUpdated(NamedObject version, String stack) {
+        return StackLabel.belongsTo(version.getLabelsList(), stack)
+                && (version.hasSecret() ? version.getSecret() : version.getConfig()).getUpdateCount() > 0;
+    }
+}

@@ -6,6 +6,7 @@ import static dev.mure.manager.simulator.SimulationKind.HISTORIES;
 import static dev.mure.manager.simulator.SimulationKind.MAINTENANCE;
 import static dev.mure.manager.simulator.SimulationKind.MEMBERS;
 import static dev.mure.manager.simulator.SimulationKind.MOVES;
+import static dev.mure.manager.simulator.SimulationKind.PLANS;
 import static dev.mure.manager.simulator.SimulationKind.PRIMARIES;
 import static dev.mure.manager.simulator.SimulationKind.PROVISIONAL;
 import static dev.mure.manager.simulator.SimulationKind.RESUMES;
@@ -116,7 +117,10 @@ enum Invariant {
 
     STOPPED_BEFORE_JOB(MAINTENANCE),
 
-    PLANNER_RECOVERS(SKIPPED);
+    PLANNER_RECOVERS(SKIPPED),
+
+    PLAN_COMES_TRUE(PLANS),
+    PLAN_NAMES_RELEASE(PLANS);
 
     /** A failed check. Failures with the same heading are reported together. */
     static final class Violation extends AssertionError {

@@ -7,7 +7,7 @@ import java.util.Locale;
 /** The seeded simulations. The property {@code mure.sim.NAME}, in lower case, sets the number of a test's histories. */
 enum SimulationKind {
     HISTORIES(100), TEAMS(30), MOVES(120), BINDS(30), ARRIVALS(40), WORKERS(20), RESUMES(12), PROVISIONAL(20),
-    SKIPPED(36), WRITERS(30), PRIMARIES(30), MEMBERS(30), MAINTENANCE(15);
+    SKIPPED(36), WRITERS(30), PRIMARIES(30), MEMBERS(30), MAINTENANCE(15), PLANS(20);
 
     private final int defaultCount;
 
@@ -30,6 +30,7 @@ enum SimulationKind {
             case RESUMES -> ResumeSimulationTest::run;
             case PROVISIONAL -> ProvisionalHealthSimulationTest::run;
             case SKIPPED -> SkippedPlannerSimulationTest::run;
+            case PLANS -> PlanSimulationTest::run;
             case WRITERS -> WriterSimulationTest::run;
             case PRIMARIES -> PrimarySimulationTest::run;
             case MEMBERS -> MemberSimulationTest::run;
@@ -38,6 +39,7 @@ enum SimulationKind {
         List<String> goals = new ArrayList<>(switch (this) {
             case MOVES -> MoveSimulationTest.goals();
             case SKIPPED -> SkippedPlannerSimulationTest.goals();
+            case PLANS -> PlanSimulationTest.goals();
             default -> List.<String>of();
         });
         for (Invariant invariant : Invariant.values()) {

@@ -2,6 +2,7 @@ package dev.mure.cli.command.plan;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.UpdateServiceResponse;
@@ -28,6 +29,12 @@ public final class RolloutPlan {
         return PlanFlags.exitCode(invocation.flags(), plan);
     }
 
+    private static String describeRelease(PlanUpdateResponse plan) {
+        return plan.getImage().isEmpty()
+                ? ""
+                : " (" + ReleaseText.withImage(plan.getImage(), plan.getResultingRelease()) + ")";
+    }
+
     /**
      * Requests the plan and prints it.
      *
@@ -43,7 +50,7 @@ public final class RolloutPlan {
                     + (plan.getUndoesRollback() ? UNDOES_ROLLBACK : "") + ".\n";
             case UNCHANGED -> "Nothing would change.\n";
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
-                    service + " would continue to revision " + plan.getRevision() + ".\n";
+                    service + " would continue to revision " + plan.getRevision() + describeRelease(plan) + ".\n";
         }).append(UpdatePlanText.details(service, plan));
         PlanFlags.printToken(invocation, plan.getPlanToken());
         return PlanFlags.exitCode(invocation.flags(), plan);

@@ -6,7 +6,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ReleaseText;
-import dev.mure.spec.RemovedSlotsText;
+import dev.mure.spec.SlotsText;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
@@ -24,12 +24,22 @@ public final class UpdatePlanText {
      */
     public static String print(String service, PlanUpdateResponse plan) {
         return switch (plan.getEffect()) {
-            case NEW_REVISION -> "A new revision would be rolled out.\n";
-            case SPEC_CHANGED -> "The service would change; no task would be replaced for it.\n";
+            case NEW_REVISION -> replacesNothing(plan)
+                    ? "The service would get a new revision; no task would be replaced for it.\n"
+                    : "A new revision would be rolled out.\n";
+            case SPEC_CHANGED -> plan.getWavesCount() == 0
+                    ? "The service would change; no task would be replaced for it.\n"
+                    : "The service would change, and its rollout would continue.\n";
             case RESUMED -> "Nothing would change; the paused rollout would be resumed.\n";
             case UNCHANGED -> "Nothing would change.\n";
             case UNRECOGNIZED -> "";
         } + details(service, plan);
+    }
+
+    /** An older manager, which names no image, does not report the tasks of a job that run again. */
+    private static boolean replacesNothing(PlanUpdateResponse plan) {
+        return !plan.getImage().isEmpty() && plan.getWavesCount() == 0 && plan.getSlotsLeftOut() == 0
+                && !plan.hasRerunSlots() && plan.getBlockersCount() == 0;
     }
 
     /** Formats the plan for a job that has a schedule. Such a job has no rollouts. */
@@ -47,7 +57,10 @@ public final class UpdatePlanText {
         appendLines(text, "Release:", ReleaseText.format(plan.getRelease()).stream().toList());
         appendLines(text, "Differences:", plan.getDifferencesList());
         if (plan.hasRemovedSlots()) {
-            text.append("\nRemoves: ").append(RemovedSlotsText.format(plan.getRemovedSlots())).append('\n');
+            text.append("\nRemoves: ").append(SlotsText.format(plan.getRemovedSlots())).append('\n');
+        }
+        if (plan.hasRerunSlots()) {
+            text.append("\nRuns again: ").append(SlotsText.format(plan.getRerunSlots())).append('\n');
         }
         if (plan.getExclusiveMountsCount() > 0) {
             text.append("\nExclusive: ").append(describeExclusive(plan.getExclusiveMountsList())).append('\n');
@@ -72,7 +85,10 @@ public final class UpdatePlanText {
                     .append(" before their stop signal\n");
         }
         appendLines(text, "Stack " + plan.getStackRollback().getStack() + " would be rolled back too, to:",
-                plan.getStackRollback().getTargetsList());
+                StackChangeText.ofRollback(plan.getStackRollback().getStepsList(),
+                        plan.getStackRollback().getTargetsList()));
+        appendLines(text, "Stack " + plan.getStackContinuation().getStack() + " would then continue with:",
+                StackChangeText.ofSteps(plan.getStackContinuation().getStepsList()));
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();
     }

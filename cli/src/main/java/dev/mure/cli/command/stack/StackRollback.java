@@ -5,10 +5,12 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.plan.PlanFlags;
+import dev.mure.cli.command.plan.StackChangeText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanStackRollbackRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure stack rollback}. */
@@ -69,10 +71,11 @@ final class StackRollback implements Command {
     }
 
     private static void printTargets(Invocation invocation, RollBackStackResponse response) {
-        if (response.getTargetsCount() > 0) {
+        List<String> targets = StackChangeText.ofRollback(response.getStepsList(), response.getTargetsList());
+        if (!targets.isEmpty()) {
             invocation.out().append("Targets of the rollback:\n");
         }
-        for (String target : response.getTargetsList()) {
+        for (String target : targets) {
             invocation.out().append("  " + target + "\n");
         }
         if (response.getToDeployment() > 0) {

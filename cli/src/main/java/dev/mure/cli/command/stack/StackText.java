@@ -1,14 +1,10 @@
 package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.plan.UpdatePlanText;
+import dev.mure.cli.command.plan.StackChangeText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.Wait;
 import dev.mure.docker.DockerText;
-import dev.mure.features.ProtoTime;
-import dev.mure.node.template.GoDuration;
-import dev.mure.spec.ReleaseText;
-import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.DeployedRelease;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
@@ -105,20 +101,7 @@ final class StackText {
         List<String> lines = new ArrayList<>();
         lines.add("%-9s  %-7s  %s%s".formatted(effect, change.getKind(), change.getName(),
                 remark(change, " (stays without --prune)")));
-        ReleaseText.format(change.getRelease()).ifPresent(release -> lines.add("             release: " + release));
-        change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
-        if (change.hasRemovedSlots()) {
-            lines.add("             removes: " + RemovedSlotsText.format(change.getRemovedSlots()));
-        }
-        if (change.getExclusiveMountsCount() > 0) {
-            lines.add("             exclusive: " + UpdatePlanText.describeExclusive(change.getExclusiveMountsList()));
-        }
-        change.getPrimarySlotsList()
-                .forEach(slot -> lines.add("             primary: " + change.getName() + '.' + slot));
-        if (change.hasShutdownDelay()) {
-            lines.add("             shutdown delay: old tasks keep serving for "
-                    + GoDuration.format(ProtoTime.toDuration(change.getShutdownDelay())) + " while another is ready");
-        }
+        StackChangeText.details(change).forEach(line -> lines.add("             " + line));
         return lines;
     }
 }

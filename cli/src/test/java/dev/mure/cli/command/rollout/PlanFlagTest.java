@@ -13,6 +13,8 @@ import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedDeparture.Fate;
+import dev.mure.v1.PlannedStackContinuation;
+import dev.mure.v1.StackChange;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.io.IOException;
@@ -65,13 +67,13 @@ class PlanFlagTest extends TestWithManager {
     @Test
     void showsTheSlotsThatRemainAfterAStep() {
         PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder().setEffect(Effect.RESUMED).setRevision(2)
-                .setSlotsStaying(2).setEstimate(SampleViews.seconds(7));
+                .setImage("app:4").setSlotsStaying(2).setEstimate(SampleViews.seconds(7));
         plan.addWavesBuilder().setPause("step").addSlotsBuilder().setSlot(2).setFromNodeName("h1").setToNodeName("h1")
                 .setOrder(UpdateConfig.Order.STOP_FIRST);
         manager.respond("PlanRollout", plan.build());
 
         assertThat(mure("rollout", "step", "--plan", "web")).isEqualTo(new CliRun(ExitCode.OK, """
-                web would continue to revision 2.
+                web would continue to revision 2 (app:4).
 
                 Waves:
                 WAVE      SLOT      FROM      TO        ORDER
@@ -118,6 +120,27 @@ class PlanFlagTest extends TestWithManager {
         assertThat(
                 PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getFirst()).getRollback().getKeepContent())
                 .isTrue();
+    }
+
+    @Test
+    void showsWhatAStackDoesAfterAPromotion() {
+        PlanUpdateResponse.Builder plan =
+                PlanUpdateResponse.newBuilder().setEffect(Effect.RESUMED).setRevision(2).setImage("app:2");
+        PlannedStackContinuation.Builder stack = plan.getStackContinuationBuilder().setStack("shop");
+        stack.addStepsBuilder().setKind("service").setName("shop_worker").setEffect(StackChange.Effect.CHANGED)
+                .addDifferences("replicas: 6 -> 2").getReplacedSlotsBuilder().addNumbers(1).setCount(2);
+        stack.addStepsBuilder().setKind("service").setName("shop_old").setEffect(StackChange.Effect.REMOVED);
+        manager.respond("PlanRollout", plan.build());
+
+        assertThat(mure("rollout", "promote", "--plan", "shop_web").out()).isEqualTo("""
+                shop_web would continue to revision 2 (app:2).
+
+                Stack shop would then continue with:
+                  shop_worker: changed
+                    replicas: 6 -> 2
+                    replaces: slots 1 and 1 more
+                  shop_old: removed
+                """);
     }
 
     @Test

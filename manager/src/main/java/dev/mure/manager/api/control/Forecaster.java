@@ -50,10 +50,16 @@ public final class Forecaster {
     private record PendingSnapshot(ClusterState state, long nowMillis) {}
 
     private final Decisions decisions;
+    private final Duration maxPlanTime;
     private final Semaphore permit = new Semaphore(1, true);
 
     public Forecaster(Decisions decisions) {
+        this(decisions, MAX_PLAN_TIME);
+    }
+
+    public Forecaster(Decisions decisions, Duration maxPlanTime) {
         this.decisions = decisions;
+        this.maxPlanTime = maxPlanTime;
     }
 
     /**
@@ -81,7 +87,7 @@ public final class Forecaster {
             throw Status.RESOURCE_EXHAUSTED.withDescription("too many plans are being computed: try again")
                     .asRuntimeException();
         }
-        Deadline deadline = Deadline.after(MAX_PLAN_TIME);
+        Deadline deadline = Deadline.after(maxPlanTime);
         FutureTask<R> work =
                 new FutureTask<>(
                         () -> plan.apply(() -> !deadline.isExpired() && !Thread.currentThread().isInterrupted()));

@@ -39,6 +39,13 @@ public record UpdateDifferences(boolean showValues) {
                 .toList();
     }
 
+    /** Returns the differences between a service in one state and in a later one, as human-readable lines. */
+    public List<String> asLines(ClusterState before, Service from, ClusterState after, Service to) {
+        return Stream.concat(specDifferences(before, from, new ServiceViews(after).spec(to)),
+                movedTag(before.currentRevision(from).orElseThrow(), after.currentRevision(to).orElseThrow()))
+                .map(SpecDifference::format).toList();
+    }
+
     /** Returns the differences of an update as structured data. */
     public List<Difference> asData(ClusterState state, Service service, ServiceSpec requested,
             List<Mutation> mutations) {
@@ -50,14 +57,15 @@ public record UpdateDifferences(boolean showValues) {
 
     /** Returns the differences between two revisions of a service; either may be the older one. */
     public List<Difference> between(ClusterState state, Revision from, Revision to) {
+        return Stream.concat(compare(specWithNames(state, from), specWithNames(state, to)), movedTag(from, to))
+                .toList();
+    }
+
+    private static Stream<Difference> movedTag(Revision from, Revision to) {
         boolean digestChanged = (from.getTagMoved() || to.getTagMoved())
                 && !from.getImageDigest().equals(to.getImageDigest())
                 && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
-        return Stream.concat(compare(specWithNames(state, from), specWithNames(state, to)),
-                digestChanged
-                        ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest()))
-                        : Stream.empty())
-                .toList();
+        return digestChanged ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest())) : Stream.empty();
     }
 
     /** Returns the parts of the spec that a rollback to the revision restores. */

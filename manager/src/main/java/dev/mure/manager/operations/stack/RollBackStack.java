@@ -76,6 +76,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
                 .addAllTargets(StackRollbackPlan.describeTargets(pending, target))
+                .addAllSteps(StackDryRun.ofRollback(pending, transaction, object.getId(), target))
                 .addAllWarnings(StackStates.rollbackWarnings(target))
                 .addAllWarnings(new KeptUpgrades(pending, target).downgradeWarnings())
                 .setToDeployment(returnsTo)

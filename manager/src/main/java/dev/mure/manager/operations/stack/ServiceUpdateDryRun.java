@@ -3,7 +3,6 @@ package dev.mure.manager.operations.stack;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
-import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.stack.JobRuns;
@@ -65,7 +64,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
         }
         List<String> lines = differences.asLines(before, service, stored, updated.mutations());
         change.addAllDifferences(lines);
-        new ScaleDown(dryRun.state(), after).plan().ifPresent(change::setRemovedSlots);
+        StackDryRun.describeSlots(dryRun.state(), after, change);
         boolean stopsTasks = !next.getKeepsTasks()
                 || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
         if (stopsTasks && ShutdownDelay.millis(after) > 0) {

@@ -240,7 +240,9 @@ final class StackPlanBuilder {
         }
         new StepApplier(dryRun, ids, StackRollout.getDefaultInstance()).updateSecretsAndConfigs(draft.toBuilder(),
                 consumers);
-        response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
+        StackChange.Builder change = response.addChangesBuilder();
+        StackDryRun.describeSlots(dryRun.state(), dryRun.state().service(consumer.get().getId()).orElseThrow(), change);
+        change.setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
                 .setReason(usageReason(consumer.get()))
                 .addAllDifferences(UpdateDifferences.WITHOUT_VALUES.asLines(before, consumer.get(),
                         consumers.withCurrentVersions(new ServiceViews(before).spec(consumer.get())), List.of()));
@@ -348,12 +350,14 @@ final class StackPlanBuilder {
                     new ServiceViews(dryRun.state())
                             .spec(dryRun.state().serviceByName(step.getServiceName()).orElseThrow()),
                     step.getNext().getSpec().getReplicated().hasReplicas()));
-            change.setEffect(Effect.CREATED);
+            StackDryRun.describeCreation(dryRun.state(),
+                    dryRun.state().serviceByName(step.getServiceName()).orElseThrow(), change);
             HostAccess.settings(step.getNext().getSpec().getTask())
                     .forEach(setting -> change.addDifferences("host access: " + setting));
         } else if (planUpdate(stack, step, current.get(), change, differences)) {
             change.setEffect(Effect.CHANGED);
         } else {
+            change.clearReplacedSlots(); // They belong to a rollout that goes on with or without the deployment.
             return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
         }
         AnonymousVolumes.requireNoNewLoss(before, dryRun.state(), step.getServiceName());

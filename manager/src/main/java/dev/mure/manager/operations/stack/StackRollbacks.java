@@ -93,6 +93,7 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         StackRollout rollback = afterFailureOf(failed);
         return PlannedStackRollback.newBuilder().setStack(object.getName())
                 .addAllTargets(StackRollbackPlan.describeTargets(state, rollback))
+                .addAllSteps(StackDryRun.ofFailure(state, object, failed, rollback))
                 .addAllWarnings(StackStates.rollbackWarnings(rollback)).build();
     }
 

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import dev.mure.features.Feature;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
@@ -135,6 +136,46 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
         }
     }
 
+    /**
+     * For a dry run: applies the waiting steps without waiting for any service. The rollback of a running job is left
+     * out, because it depends on the job's result.
+     */
+    void applyRemainingSteps() {
+        boolean rollingBack = StackStates.isRollback(rollout);
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
+        // A step may need a later one first, for example for a port.
+        for (boolean advanced = true; advanced;) {
+            advanced = false;
+            for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+                if (step.getProgress() == Progress.WAITING && !(rollingBack && isRunningJob(step))) {
+                    advanced |= tryStart(step, consumers).isEmpty();
+                }
+            }
+        }
+        if (rollingBack) {
+            restoreJobs();
+        }
+    }
+
+    private boolean isRunningJob(StackStep.Builder step) {
+        return transaction.state().serviceByName(step.getServiceName())
+                .filter(job -> !job.hasScheduleStatus() && JobRuns.isRunning(transaction.state(), job)).isPresent();
+    }
+
+    /** Starts the step, or returns why it is rejected. */
+    private Optional<String> tryStart(StackStep.Builder step, FileConsumers consumers) {
+        try {
+            if (step.getFilesOnly()) {
+                new StepApplier(transaction, ids, rollout).updateSecretsAndConfigs(step, consumers);
+            } else {
+                apply(step);
+            }
+            return Optional.empty();
+        } catch (RejectedException rejection) {
+            return Optional.of(step.getServiceName() + ": " + rejection.getMessage());
+        }
+    }
+
     private void evaluateSteps() {
         Map<String, StepStatus> statuses =
                 StepEvaluator.evaluate(transaction.state(), rollout.build(), transaction.nowMillis());
@@ -181,15 +222,9 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, NamedObje
             List<StackStep.Builder> starting = new ArrayList<>(List.of(step));
             starting.addAll(domainHeirs(step, readySteps, jobs));
             for (StackStep.Builder next : starting) {
-                try {
-                    if (next.getFilesOnly()) {
-                        new StepApplier(transaction, ids, rollout).updateSecretsAndConfigs(next, consumers);
-                    } else {
-                        apply(next);
-                    }
-                } catch (RejectedException rejection) {
-                    fail(next, new StepStatus(StepStatus.Kind.FAILED,
-                            next.getServiceName() + ": " + rejection.getMessage()));
+                Optional<String> rejection = tryStart(next, consumers);
+                if (rejection.isPresent()) {
+                    fail(next, new StepStatus(StepStatus.Kind.FAILED, rejection.get()));
                     return;
                 }
             }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.forecast;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Mutation;
@@ -25,8 +26,8 @@ import java.util.function.BooleanSupplier;
  * @param blockers the reasons why slots cannot be replaced, one line each
  * @param slotsOmitted the number of slots that would be replaced after the listed waves, if the simulation was cut
  *     short
- * @param slotsAfterPause the number of slots not yet started when the rollout pauses after the requested steps; the
- *     duration then ends at that pause
+ * @param slotsAfterPause the number of slots not yet started if the forecast ends at a planned or requested pause;
+ *     after steps, the duration ends at that pause
  * @param shutdownDelayMillis the time for which old tasks would keep serving; 0 if none would. The duration lasts until
  *     they have stopped
  */
@@ -41,6 +42,11 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
     public Forecast {
         waves = List.copyOf(waves);
         blockers = List.copyOf(blockers);
+    }
+
+    /** True if the rollout reaches its end. */
+    public boolean completes() {
+        return durationMillis.isPresent() && slotsAfterPause == 0;
     }
 
     /**
@@ -72,7 +78,8 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
     public record Move(int slot, String fromNodeId, String toNodeId, UpdateConfig.Order order, boolean primary) {}
 
     /**
-     * Runs the planners in virtual time until the service is idle. Pauses between stages are resumed automatically.
+     * Runs the planners in virtual time until the service is idle. A pause between stages is resumed if it follows a
+     * wave, which then shows it. A change in place, such as scaling, approves no stage, so it ends at the next pause.
      *
      * @param state the initial state
      * @param update the mutations to apply first
@@ -80,21 +87,24 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
      */
     public static Forecast of(ClusterState state, String serviceId, List<Mutation> update, long nowMillis,
             BooleanSupplier mayContinue) {
+        boolean inPlace = update.stream().filter(Mutation::hasPutService).map(Mutation::getPutService)
+                .reduce((_, last) -> last)
+                .filter(changed -> hasDesiredRevision(changed, state)).isPresent();
         VirtualCluster cluster = new VirtualCluster(state, nowMillis);
         cluster.startForService(serviceId, update);
         return cluster.state()
                 .service(serviceId)
-                .map(desired -> simulate(state, desired, cluster, mayContinue))
+                .map(desired -> simulate(state, desired, inPlace, cluster, mayContinue))
                 .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
     }
 
-    private static Forecast simulate(ClusterState before, Service desired, VirtualCluster cluster,
+    private static Forecast simulate(ClusterState before, Service desired, boolean inPlace, VirtualCluster cluster,
             BooleanSupplier mayContinue) {
         long startMillis = cluster.nowMillis();
         MoveLog log = new MoveLog(before, desired);
         log.record(cluster.state());
         boolean withinBudget = true;
-        for (int steps = 0; withinBudget && advance(cluster, desired); steps++) {
+        for (int steps = 0; withinBudget && advance(cluster, desired, !inPlace && log.hasWaves()); steps++) {
             log.record(cluster.state());
             withinBudget = steps < MAX_STEPS && mayContinue.getAsBoolean();
         }
@@ -104,25 +114,27 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
                         : Optional.empty();
         boolean pausedAfterSteps = finalRollout.filter(rollout -> pauseOf(rollout) == Pause.STEP).isPresent();
         boolean completed = pausedAfterSteps || finalRollout.filter(Forecast::isCompleted).isPresent();
+        boolean waitsForUser = finalRollout.filter(RolloutStates::isPaused)
+                .filter(rollout -> !RolloutStates.isPausedByFailure(rollout)).isPresent();
         return new Forecast(
                 log.waves(cluster.state()),
                 log.peakExtraTasks(),
                 completed ? OptionalLong.of(cluster.nowMillis() - startMillis) : OptionalLong.empty(),
                 log.blockers(cluster.state()),
                 withinBudget ? 0 : log.notStarted(),
-                pausedAfterSteps ? log.notStarted() : 0,
+                waitsForUser ? log.notStarted() : 0,
                 cluster.wasDelayed(desired.getId()) ? ShutdownDelay.millis(desired) : 0);
     }
 
     /** Advances the simulation by one step. Returns false if the service is idle or is being rolled back. */
-    private static boolean advance(VirtualCluster cluster, Service desired) {
+    private static boolean advance(VirtualCluster cluster, Service desired, boolean passesPause) {
         String serviceId = desired.getId();
         if (!hasDesiredRevision(desired, cluster.state())) {
             return false;
         }
         Optional<Rollout> rollout = cluster.state().rollout(serviceId);
         if (rollout.filter(Forecast::isPausedBetweenStages).isPresent()) {
-            return resume(cluster, serviceId);
+            return passesPause && resume(cluster, serviceId);
         }
         if (rollout.filter(Forecast::lacksVerdict).isPresent()) {
             Rollout judged = rollout.get().toBuilder().setVerdict(Verdicts.assumed(rollout.get())).build();
@@ -132,7 +144,14 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         boolean active = rollout
                 .filter(current -> RolloutStates.isInProgress(current) || current.getCanaryUntilClockMillis() > 0)
                 .isPresent();
-        return (active || cluster.isBusyWith(serviceId)) && cluster.step();
+        return (active || cluster.isBusyWith(serviceId) || finishesSwap(cluster.state(), serviceId)) && cluster.step();
+    }
+
+    /** True if a user has paused the rollout while a new task runs beside an old one, which a timer still stops. */
+    private static boolean finishesSwap(ClusterState state, String serviceId) {
+        return state.rollout(serviceId).filter(rollout -> rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_REQUEST)
+                .isPresent()
+                && Slot.existingOf(state, serviceId).stream().anyMatch(slot -> slot.desiredTasks().size() > 1);
     }
 
     /** True if a share stage may wait for a verdict, which no simulated request would bring about. */

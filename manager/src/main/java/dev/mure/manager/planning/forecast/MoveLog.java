@@ -9,6 +9,7 @@ import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
@@ -70,7 +71,8 @@ final class MoveLog {
         recordMoves(state, new CurrentSpec(state, desired), slots);
         recordUnschedulable(state);
         // Ignore tasks last seen running on a node that is down, and slots that are pinned to such a node.
-        long running = state.tasksOfService(serviceId).stream()
+        // The tasks of removed slots are no extra tasks while they stop.
+        long running = slots.stream().flatMap(slot -> slot.tasks().stream())
                 .filter(task -> EffectiveTaskState.isRunning(state, task)).count();
         long availableSlots = slots.stream()
                 .filter(slot -> slot.representative().filter(task -> EffectiveTaskState.isLost(state, task)).isEmpty())
@@ -139,6 +141,10 @@ final class MoveLog {
         }
     }
 
+    boolean hasWaves() {
+        return !waves.isEmpty();
+    }
+
     int peakExtraTasks() {
         return peakExtraTasks;
     }
@@ -152,12 +158,22 @@ final class MoveLog {
         return waves.stream()
                 .map(wave -> new Wave(wave.orders.entrySet()
                         .stream()
+                        .filter(slot -> !isHeldByPause(finalState, slot.getKey()))
                         .map(slot -> new Move(slot.getKey(), oldTask(slot.getKey()).map(Task::getNodeId).orElse(""),
                                 newNodeId(finalState, slot.getKey()), slot.getValue(),
                                 oldTask(slot.getKey()).filter(task -> EffectiveTaskState.isPrimary(finalState, task))
                                         .isPresent()))
                         .toList(), wave.pause, List.copyOf(wave.shares)))
+                .filter(wave -> !wave.moves().isEmpty())
                 .toList();
+    }
+
+    /** True if the slot was started, but a user's pause keeps its old task. */
+    private boolean isHeldByPause(ClusterState finalState, int slot) {
+        return finalState.rollout(serviceId).map(Rollout::getPauseCause)
+                .filter(cause -> cause == PauseCause.PAUSE_CAUSE_REQUEST).isPresent()
+                && oldTask(slot).flatMap(task -> finalState.task(task.getId())).filter(TaskStates::isDesired)
+                        .isPresent();
     }
 
     private String newNodeId(ClusterState finalState, int slot) {

@@ -1,14 +1,12 @@
 package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.rollout.ReleaseHistory;
 import dev.mure.manager.planning.service.RolledBackContent;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ReleaseText;
-import dev.mure.spec.RemovedSlotsText;
 import dev.mure.v1.Release;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -17,12 +15,17 @@ import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Builds a stack's rollback steps. Services that have not been updated yet are skipped. */
 public final class StackRollbackPlan {
+
+    /** The target of a service in which a rollback restores nothing else. */
+    public static final String PREVIOUS_FILES = "its previous secrets and configs";
 
     private StackRollbackPlan() {}
 
@@ -61,13 +64,26 @@ public final class StackRollbackPlan {
 
     /** Describes the target of each service that a rollback of the deployment changes, for the user. */
     public static List<String> describeTargets(ClusterState state, StackRollout deployment) {
-        Stream<String> services = deployment.getStepsList().stream()
-                .filter(step -> step.getTouched() && !(step.getGoes() && !step.hasBefore()))
-                .map(step -> step.getServiceName() + ": " + describeTarget(state, step));
-        Stream<String> volumes = deployment.getReplacedBackupPoliciesList().stream()
-                .map(replaced -> "volume " + replaced.getVolume() + ": "
-                        + (replaced.hasPolicy() ? "its previous backup policy" : "no further backups"));
-        return Stream.concat(services, volumes).toList();
+        List<String> lines = new ArrayList<>();
+        serviceTargets(state, deployment).forEach((service, target) -> lines.add(service + ": " + target));
+        volumeTargets(deployment).forEach((volume, target) -> lines.add("volume " + volume + ": " + target));
+        return lines;
+    }
+
+    /** Returns the target of each service by its name, in the order of the steps. */
+    public static Map<String, String> serviceTargets(ClusterState state, StackRollout deployment) {
+        Map<String, String> targets = new LinkedHashMap<>();
+        deployment.getStepsList().stream().filter(step -> step.getTouched() && !(step.getGoes() && !step.hasBefore()))
+                .forEach(step -> targets.put(step.getServiceName(), describeTarget(state, step)));
+        return targets;
+    }
+
+    /** Returns the target of each backup policy by the name of its volume. */
+    public static Map<String, String> volumeTargets(StackRollout deployment) {
+        Map<String, String> targets = new LinkedHashMap<>();
+        deployment.getReplacedBackupPoliciesList().forEach(replaced -> targets.putIfAbsent(replaced.getVolume(),
+                replaced.hasPolicy() ? "its previous backup policy" : "no further backups"));
+        return targets;
     }
 
     private static String describeTarget(ClusterState state, StackStep step) {
@@ -76,7 +92,7 @@ public final class StackRollbackPlan {
             return "removed, because the deployment added it";
         }
         if (changedOnlyFiles(step)) {
-            return "its previous secrets and configs";
+            return PREVIOUS_FILES;
         }
         Release release = Releases.of(state,
                 Revision.newBuilder().setTask(before.getTask()).setMessage(step.getBefore().getMessage()).build());
@@ -96,23 +112,7 @@ public final class StackRollbackPlan {
         }
         return step.getGoes() || step.getBefore().getRevision() == 0
                 ? "restored with " + image + content
-                : "revision " + step.getBefore().getRevision() + " (" + image + ")" + content
-                        + removedSlots(state, step) + failure;
-    }
-
-    private static String removedSlots(ClusterState state, StackStep step) {
-        ServiceSpec target = step.getBefore().getSpec();
-        return state.serviceByName(step.getServiceName())
-                .filter(_ -> target.hasReplicated() && !step.getBefore().getKeepsReplicas())
-                .map(service -> {
-                    Service.Builder restored = service.toBuilder().setRevision(step.getBefore().getRevision())
-                            .setReplicated(target.getReplicated()).clearMaxUnavailable();
-                    return (target.hasMaxUnavailable()
-                            ? restored.setMaxUnavailable(target.getMaxUnavailable())
-                            : restored).build();
-                })
-                .flatMap(restored -> new ScaleDown(state, restored).plan())
-                .map(slots -> ", without " + RemovedSlotsText.format(slots)).orElse("");
+                : "revision " + step.getBefore().getRevision() + " (" + image + ")" + content + failure;
     }
 
     /** Returns the versions that the step's rollback restores, in place of content that came with a deployment. */

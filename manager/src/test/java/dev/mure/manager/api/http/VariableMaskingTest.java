@@ -161,6 +161,7 @@ class VariableMaskingTest extends HttpServerFixture {
                         // Masked, or built by SpecDifference.
                         "SentField.json", "PlanUpdateResponse.differences", "PlanUpdateResponse.changes",
                         "RevisionView.changes", "StackDeploymentView.changes", "StackDeployment.changes",
+                        "StackChange.differences",
                         // A name, and a set of nodes.
                         "SecretReference.env", "Group.nodes",
                         // Files and output, which readers may see.

@@ -16,7 +16,7 @@ import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.RemovedSlotsText;
+import dev.mure.spec.SlotsText;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GenericResource;
@@ -63,7 +63,7 @@ class SlowStopsTest {
     void aDeploymentNamesTheMembersThatLeaveAndWaitsForThem() throws Exception {
         members(4).deploySuccessfully();
         assertThat(members(2).deploy().getChangesList()).filteredOn(StackChange::hasRemovedSlots)
-                .map(change -> RemovedSlotsText.format(change.getRemovedSlots()))
+                .map(change -> SlotsText.format(change.getRemovedSlots()))
                 .containsExactly("slots 4, 3 (1 at a time)");
         for (int slot : List.of(4, 3)) {
             pass(20);
@@ -78,8 +78,10 @@ class SlowStopsTest {
     void aRollbackNamesTheMembersThatLeave() throws Exception {
         members(2).deploySuccessfully();
         members(4).deploySuccessfully();
-        assertThat(shop.rollBack().getTargetsList()).singleElement().asString()
-                .endsWith(", without slots 4, 3 (1 at a time)");
+        assertThat(shop.rollBack().getStepsList()).singleElement().satisfies(step -> {
+            assertThat(step.getDifferencesList()).containsExactly("replicas: 4 -> 2");
+            assertThat(SlotsText.format(step.getRemovedSlots())).isEqualTo("slots 4, 3 (1 at a time)");
+        });
     }
 
     private StackScenario members(int replicas) {

@@ -8,7 +8,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.RemovedSlotsText;
+import dev.mure.spec.SlotsText;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
@@ -103,7 +103,7 @@ class ScaleDownTest {
         Scenario web = grown(Scenario.nodes(1), identity, maxUnavailable);
         Service.Builder scaled = web.service().toBuilder();
         scaled.getReplicatedBuilder().setReplicas(replicas);
-        assertThat(new ScaleDown(web.state(), scaled.build()).plan().map(RemovedSlotsText::format)).contains(plan);
+        assertThat(new ScaleDown(web.state(), scaled.build()).plan().map(SlotsText::format)).contains(plan);
 
         assertThat(finishStops(web.scale(replicas))).isEqualTo(waves);
         assertThat(slots(web)).hasSize(replicas);
@@ -116,7 +116,7 @@ class ScaleDownTest {
                 .observe(3, TaskState.TASK_STATE_COMPLETE);
         Service.Builder scaled = job.service().toBuilder();
         scaled.getReplicatedBuilder().setReplicas(2);
-        assertThat(new ScaleDown(job.state(), scaled.build()).plan().map(RemovedSlotsText::format)).contains("slot 2");
+        assertThat(new ScaleDown(job.state(), scaled.build()).plan().map(SlotsText::format)).contains("slot 2");
         assertThat(slots(job.scale(2))).containsExactly(1, 3);
     }
 
@@ -124,7 +124,7 @@ class ScaleDownTest {
     void aPlanCountsTheSlotsThatItDoesNotName() {
         Scenario web = Scenario.nodes(1).create("web:1", 103);
         Service stopped = web.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(0)).build();
-        assertThat(RemovedSlotsText.format(new ScaleDown(web.state(), stopped).plan().orElseThrow()))
+        assertThat(SlotsText.format(new ScaleDown(web.state(), stopped).plan().orElseThrow()))
                 .startsWith("slots 103, 102, ").endsWith(", 5, 4 and 3 more");
     }
 

@@ -10,10 +10,12 @@ import dev.mure.manager.operations.service.ResolvedSpec;
 import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
+import dev.mure.manager.operations.stack.StackDryRun;
 import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.orchestrator.Replacements;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.storage.location.ExclusiveMounts;
@@ -166,7 +168,16 @@ final class UpdatePlans {
         Releases.change(state, after, service.getName()).ifPresent(plan::setRelease);
         ExclusiveMounts.of(after, service).forEach(mount -> plan.addExclusiveMounts(mount.getTarget()));
         new ScaleDown(after, service).plan().ifPresent(plan::setRemovedSlots);
-        forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, wave)));
+        after.currentRevision(service).ifPresent(revision -> plan
+                .setImage(revision.getTask().getContainer().getImage())
+                .setResultingRelease(Releases.of(after, revision)));
+        if (service.hasJob()) {
+            new Replacements(after, service).plan().ifPresent(plan::setRerunSlots);
+        }
+        if (forecast.completes() && StepEvaluator.stackFailedBy(after, service, dryRun.nowMillis()).isEmpty()) {
+            StackDryRun.after(after, service, dryRun.nowMillis()).ifPresent(plan::setStackContinuation);
+        }
+        forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, service, wave)));
         if (forecast.shutdownDelayMillis() > 0) {
             plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));
         }
@@ -174,7 +185,7 @@ final class UpdatePlans {
         return plan;
     }
 
-    private static PlannedWave toPlannedWave(ClusterState state, Forecast.Wave wave) {
+    private static PlannedWave toPlannedWave(ClusterState state, Service service, Forecast.Wave wave) {
         PlannedWave.Builder planned = PlannedWave.newBuilder();
         for (Forecast.Move move : wave.moves()) {
             planned.addSlots(PlannedSlot.newBuilder()
@@ -190,7 +201,9 @@ final class UpdatePlans {
         } else if (wave.pause() != Forecast.Pause.NONE) {
             planned.setPause(wave.pause().name().toLowerCase(Locale.ROOT));
         }
-        return planned.build();
+        boolean timed = wave.pause() == Forecast.Pause.CANARY || !wave.shares().isEmpty();
+        return planned.setPauseEndsByItself(timed && Durations.toMillis(service.getUpdate().getCanaryWait()) > 0)
+                .build();
     }
 
     private static String nodeName(ClusterState state, String nodeId) {

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.explain.releases.OutdatedFiles;
 import dev.mure.manager.planning.explain.releases.RepairAdvice;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
@@ -12,8 +13,10 @@ import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.Action;
 import dev.mure.v1.PauseCause;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
@@ -113,8 +116,16 @@ record RolloutCauses(ClusterState state, long nowMillis) {
             return new Advice("scale the service up" + abort,
                     "mure service scale " + name + "=1");
         }
-        return new Advice("check the new tasks, then promote" + abort,
+        return new Advice("check the new tasks, then promote " + describeRelease(service) + abort,
                 "mure rollout promote " + name).withAction(Action.Kind.PROMOTE, service);
+    }
+
+    /** Returns, for example, {@code revision 4 (app:4)}. */
+    private String describeRelease(Service service) {
+        Revision revision = state.currentRevision(service).orElseThrow();
+        return "revision " + revision.getNumber() + " ("
+                + ReleaseText.withImage(revision.getTask().getContainer().getImage(), Releases.of(state, revision))
+                + ")";
     }
 
     private Advice adviseOnLateVerdict(Service service) {

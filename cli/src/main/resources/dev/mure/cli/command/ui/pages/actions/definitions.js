@@ -4,7 +4,7 @@
 import { call, toCallError } from '../cluster/api.js';
 import { parseDuration, pluralize } from '../format.js';
 import { html } from '../preact.js';
-import { DrainPlan, RolloutPlan } from './plans.js';
+import { DrainPlan, RolloutPlan, StackSteps } from './plans.js';
 import { planRollback } from './rollback.js';
 
 /** @typedef {v1.Action_KindJson | 'SCALE' | 'RUN_NOW' | 'BACK_UP_NOW' | 'ROLL_BACK_STACK'} Kind */
@@ -192,7 +192,8 @@ const restart = (action) => ({
   button: 'Restart',
   command: () => ['service', 'restart', action.targetName ?? ''],
   async plan(_, signal) {
-    const { plan, run } = await planForcedUpdate(action, signal);
+    const { service, plan, run } = await planForcedUpdate(action, signal);
+    if (!service.desiredTasks) return { content: html`<p>The service has no tasks to restart.</p>`, disabled: true, run };
     return { ...rolloutPlan('Each task is replaced by an identical one.', plan), run };
   },
 });
@@ -293,7 +294,7 @@ const rollBackStack = ({ target: stack = '', deployment: toDeployment }) => ({
     return {
       content: html`
         <p>${goal}, all services in parallel.</p>
-        <ul>${plan.targets?.map((target) => html`<li>${target}</li>`)}</ul>
+        <${StackSteps} steps=${plan.steps} targets=${plan.targets} />
         ${plan.warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}
         ${plan.jobs && html`<p>Jobs that have run since, and are not undone: ${plan.jobs.join(', ')}.</p>`}`,
       run,

@@ -10,18 +10,49 @@ const MAX_SHOWN = 12;
 const describeSlots = ({ slots = [] }) =>
   slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map(({ slot, primary }) => (primary ? `${slot} (primary)` : slot)).join(' + ');
 
-/** @param {v1.RemovedSlotsJson} removed */
-function describeRemovedSlots({ numbers = [], count = 0, atOnce }) {
+/** @param {v1.RemovedSlotsJson} slots the removed or the replaced slots */
+function listSlots({ numbers = [], count = 0, atOnce }) {
   const shown = numbers.slice(0, MAX_SHOWN);
   const more = count > shown.length ? ` and ${formatNumber(count - shown.length)} more` : '';
   return `${count === 1 ? 'Slot' : 'Slots'} ${shown.join(', ')}${more}${atOnce ? ` (${atOnce} at a time)` : ''}`;
 }
 
+/** @param {{step: v1.StackChangeJson}} props */
+function StackStep({ step: { kind, name, effect, reason, image, replicas, differences = [], replacedSlots, removedSlots } }) {
+  const details = [
+    image && `image: ${image}`,
+    replicas !== undefined && `replicas: ${replicas}`,
+    ...differences.map((line) => line.replace(' -> ', ' → ')),
+    replacedSlots && `replaces: ${listSlots(replacedSlots).toLowerCase()}`,
+    removedSlots && `removes: ${listSlots(removedSlots).toLowerCase()}`,
+  ].filter(Boolean);
+  const summary = effect && effect !== 'UNCHANGED' ? (reason ?? effect.toLowerCase()) : `${reason} (no change)`;
+  return html`
+    <li>
+      ${kind === 'service' ? name : `volume ${name}`}: ${summary}
+      ${details.length > 0 && html`<ul class="changes">${details.map((line) => html`<li>${line}</li>`)}</ul>`}
+    </li>`;
+}
+
+/** Lists what happens to each service of a stack. An older manager sends only `targets`. @param {{steps?: v1.StackChangeJson[], targets?: string[]}} props */
+export const StackSteps = ({ steps, targets }) =>
+  html`<ul class="steps">${steps?.map((step) => html`<${StackStep} step=${step} />`) ?? targets?.map((target) => html`<li>${target}</li>`)}</ul>`;
+
+/** @param {{planned: v1.PlannedStackContinuationJson}} props */
+const StackContinuation = ({ planned: { stack, steps } }) => html`
+  <div>
+    <p>Then the stack ${stack} continues with:</p>
+    <${StackSteps} steps=${steps} />
+  </div>`;
+
+/** @param {v1.PlannedWaveJson} wave */
+const describePause = ({ pause, pauseEndsByItself }) => `then it waits${pauseEndsByItself ? '' : ' for you'} (${pause})`;
+
 /** @param {{planned: v1.PlannedStackRollbackJson}} props */
-const StackRollback = ({ planned: { stack, targets, warnings } }) => html`
+const StackRollback = ({ planned: { stack, steps, targets, warnings } }) => html`
   <div>
     <p>Then the whole deployment of ${stack} is rolled back, which takes longer:</p>
-    <ul>${targets?.map((target) => html`<li>${target}</li>`)}</ul>
+    <${StackSteps} steps=${steps} targets=${targets} />
   </div>
   ${warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}`;
 
@@ -29,16 +60,20 @@ const StackRollback = ({ planned: { stack, targets, warnings } }) => html`
 export function RolloutPlan({ plan }) {
   if (plan.effect === 'UNCHANGED') return html`<p class="muted">Nothing would change.</p>`;
   const waves = plan.waves ?? [];
-  const release = plan.release?.after;
+  const continues = plan.effect === 'RESUMED';
+  const release = continues ? plan.resultingRelease : plan.release?.after;
   const hiddenSlots = waves.slice(MAX_SHOWN).reduce((sum, wave) => sum + (wave.slots?.length ?? 0), plan.slotsLeftOut ?? 0);
-  const pauseNote = waves.some((wave) => wave.pause && wave.pause !== 'step') && 'plus the time spent waiting for you';
+  const pauseNote =
+    waves.some((wave) => wave.pause && wave.pause !== 'step' && !wave.pauseEndsByItself) && 'plus the time spent waiting for you';
   const details = [
-    ['Removes', plan.removedSlots && describeRemovedSlots(plan.removedSlots)],
+    ['Removes', plan.removedSlots && listSlots(plan.removedSlots)],
+    ['Runs again', plan.rerunSlots && listSlots(plan.rerunSlots)],
     ['Duration', waves.length > 0 && plan.estimate && joinNonEmpty([formatEstimate(parseDuration(plan.estimate)), pauseNote])],
     ['Extra tasks', plan.peakExtraTasks && `${formatNumber(plan.peakExtraTasks)} at the peak`],
-    ['Deferred', plan.slotsStaying && pluralize(plan.slotsStaying, 'slot')],
+    ['Deferred', (continues || waves.length > 0) && plan.slotsStaying && pluralize(plan.slotsStaying, 'slot')],
   ];
   return html`
+    ${continues && plan.image && html`<p>The release is revision ${plan.revision}, <code>${plan.image}</code>.</p>`}
     ${(release?.pushed || release?.message) && html`<div><${Release} release=${release} /></div>`}
     <${Changes} changes=${plan.changes} />
     ${
@@ -47,13 +82,14 @@ export function RolloutPlan({ plan }) {
         <div>
           <p class="muted">In this order:</p>
           <ol class="waves">
-            ${waves.slice(0, MAX_SHOWN).map((wave) => html`<li>${describeSlots(wave)}</li>${wave.pause && html`<li class="pause">then it waits for you (${wave.pause})</li>`}`)}
+            ${waves.slice(0, MAX_SHOWN).map((wave) => html`<li>${describeSlots(wave)}</li>${wave.pause && html`<li class="pause">${describePause(wave)}</li>`}`)}
             ${hiddenSlots > 0 && html`<li class="more">and ${formatNumber(hiddenSlots)} more</li>`}
           </ol>
         </div>`
     }
     <${DetailList} details=${details} />
     ${plan.stackRollback && html`<${StackRollback} planned=${plan.stackRollback} />`}
+    ${plan.stackContinuation && html`<${StackContinuation} planned=${plan.stackContinuation} />`}
     ${plan.blockers?.slice(0, MAX_SHOWN).map((line) => html`<p class="problem broken">${line}</p>`)}
     ${plan.warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}`;
 }

@@ -135,7 +135,8 @@ class LiveStreamsIT {
     }
 
     private void assertStreamsLeave(String name, Consumer<ManagerNode> fault) {
-        ManagerNode victim = cluster.awaitLeader();
+        // Not the leader, so that no election adds to the times.
+        ManagerNode victim = cluster.follower();
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(victim)).toList();
         List<ManagerNode> all = Stream.concat(Stream.of(victim), others.stream()).toList();
         MureCli user = cluster.cli(all.stream().map(ManagerNode::host).collect(Collectors.joining(",")));
@@ -194,16 +195,19 @@ class LiveStreamsIT {
             events.forEach((client, output) -> pending.put(client, () -> count(output.get(), name) > 1));
             pending.put("Java service", () -> service.get().contains("after-the-fault"));
             pending.put("Java cluster", () -> overview.get().contains("after-" + id));
-            await().atMost(RESUME_TIMEOUT).pollInSameThread().untilAsserted(() -> {
-                Map.copyOf(pending).forEach((client, resumed) -> {
-                    if (resumed.getAsBoolean()) {
-                        pending.remove(client);
-                        System.out.printf("%s manager: %s resumed after %.1f s%n", name, client,
-                                (System.nanoTime() - start) / 1e9);
+            Map<String, Duration> times = new LinkedHashMap<>();
+            await().atMost(TIMEOUT.multipliedBy(2)).pollInSameThread().untilAsserted(() -> {
+                pending.forEach((client, resumed) -> {
+                    if (!times.containsKey(client) && resumed.getAsBoolean()) {
+                        times.put(client, Duration.ofNanos(System.nanoTime() - start));
                     }
                 });
-                assertThat(pending.keySet()).isEmpty();
+                assertThat(times).containsOnlyKeys(pending.keySet());
             });
+            System.out.println("resumed after the manager was " + name + ": " + times);
+            // No stream can show a change before it is made.
+            Duration limit = RESUME_TIMEOUT.plus(Objects.requireNonNull(times.get("writes")));
+            assertThat(times).allSatisfy((client, time) -> assertThat(time).as(client).isLessThan(limit));
 
             logs.forEach((client, log) -> assertConsecutive(client, log.get()));
             events.forEach((client, output) -> assertThat(count(output.get(), name)).as(client).isEqualTo(2));

@@ -149,7 +149,7 @@ async function updateImage(action) {
         const content = html`
           <p class="problem broken">${plan.lookupError}</p>
           <p>Its digest is unknown. Try again later, enter it as <code>NAME@sha256:…</code>, or run the command below.</p>`;
-        return { content };
+        return { content, disabled: true, run };
       }
       // The plan itself shows the release of a pushed image.
       const { digest, pushed } = plan.release?.after ?? {};

@@ -73,6 +73,8 @@ public final class Invocation {
         for (String line : lines) {
             err().append("mure: ").append(line).append('\n');
         }
+        // A command that follows a stream may run until it is interrupted.
+        err().flush();
     }
 
     /**

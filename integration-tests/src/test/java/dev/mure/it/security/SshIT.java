@@ -109,6 +109,8 @@ class SshIT {
             direct.run("service", "rm", "over-ssh").succeeded();
 
             await().atMost(TIMEOUT).until(() -> events.output().equals("create\nremove\n"));
+            // Otherwise ssh, which shares the command's standard error, waits for the manager to close its connection.
+            hanging.process().resume();
             events.interrupt();
             assertThat(events.await(TIMEOUT).toString()).contains("no response for 5 seconds; reconnecting");
         } finally {

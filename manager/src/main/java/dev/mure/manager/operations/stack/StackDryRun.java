@@ -3,7 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.orchestrator.Replacements;
+import dev.mure.manager.planning.orchestrator.OutdatedSlots;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.ReadySteps;
@@ -130,6 +130,6 @@ public final class StackDryRun {
     /** Adds the slots that an existing service loses, and those whose tasks are replaced, to its change. */
     static void describeSlots(ClusterState after, Service changed, StackChange.Builder change) {
         new ScaleDown(after, changed).plan().ifPresent(change::setRemovedSlots);
-        new Replacements(after, changed).plan().ifPresent(change::setReplacedSlots);
+        new OutdatedSlots(after, changed).plan().ifPresent(change::setReplacedSlots);
     }
 }

@@ -291,8 +291,10 @@ class DashboardCallsTest extends ControlApiFixture {
         assertThat(waves(abort)).isEqualTo("1");
         assertThat(abort.getRevision()).isEqualTo(1);
         assertThat(abort.getDifferencesList()).containsExactly("image: v2 -> v1");
-        assertThat(control.planRollout(PlanRolloutRequest.newBuilder()
-                .setRollback(RollbackServiceRequest.newBuilder().setService("web")).build())).isEqualTo(abort);
+        PlanUpdateResponse rollback = control.planRollout(PlanRolloutRequest.newBuilder()
+                .setRollback(RollbackServiceRequest.newBuilder().setService("web")).build());
+        // Each action has its own token.
+        assertThat(rollback.toBuilder().setPlanToken(abort.getPlanToken()).build()).isEqualTo(abort);
 
         assertThat(manager.decisions.transactions()).isEmpty();
     }

@@ -15,7 +15,7 @@ import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.orchestrator.Replacements;
+import dev.mure.manager.planning.orchestrator.OutdatedSlots;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.storage.location.ExclusiveMounts;
@@ -172,7 +172,7 @@ final class UpdatePlans {
                 .setImage(revision.getTask().getContainer().getImage())
                 .setResultingRelease(Releases.of(after, revision)));
         if (service.hasJob()) {
-            new Replacements(after, service).plan().ifPresent(plan::setRerunSlots);
+            new OutdatedSlots(after, service).plan().ifPresent(plan::setRerunSlots);
         }
         if (forecast.completes() && StepEvaluator.stackFailedBy(after, service, dryRun.nowMillis()).isEmpty()) {
             StackDryRun.after(after, service, dryRun.nowMillis()).ifPresent(plan::setStackContinuation);

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  *
  * @param state the state after the change, before the planners have seen it
  */
-public record Replacements(ClusterState state, Service service) {
+public record OutdatedSlots(ClusterState state, Service service) {
 
     private static final int MAX_NAMED_SLOTS = 12;
 

@@ -222,7 +222,7 @@ public final class RolloutControl {
                 : RolloutStart.resume(paused.toBuilder(),
                         UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis).build();
         Rollout.Builder next = resumed.toBuilder();
-        SlotStages.pass(next, progress.started());
+        SlotStages.pass(next, StageScaling.hasLostStage(state, paused) ? slotsOfNextStage(paused) : progress.started());
         ShareStages.onResume(paused, next);
         if (resetFailures) {
             TrafficWatches.restart(next);
@@ -241,6 +241,12 @@ public final class RolloutControl {
                     .forEach(mutations::add);
         }
         return new Outcome.Changed(mutations);
+    }
+
+    /** A stage whose tasks scaling has removed is passed by its size, or the rollout would pause there again. */
+    private static int slotsOfNextStage(Rollout rollout) {
+        return Stage.upcoming(rollout, rollout.getPolicy(), rollout.getSlotsTotal()).stream()
+                .filter(stage -> stage.cause() != PauseCause.PAUSE_CAUSE_STEP).findFirst().map(Stage::slots).orElse(0);
     }
 
     /** Removes a task that waits for its restart, because the task was prepared before the user fixed the failure. */

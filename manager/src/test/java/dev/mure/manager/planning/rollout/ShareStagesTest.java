@@ -202,6 +202,40 @@ class ShareStagesTest {
         assertThat(status(web.settleFor(120_000))).isEqualTo("0 old, 4 new");
     }
 
+    @ParameterizedTest
+    @CsvSource({"fresh, 0", "fresh, 1", "paused, 0", "paused, 1", "waiting, 0", "waiting, 1"})
+    void aReleaseThatComesWithAScaleToZeroRunsEverywhereAfterwards(String before, int maxUnavailable) {
+        Scenario web = withCanary(before.equals("paused") ? update -> update : ShareStagesTest::waiting);
+        if (before.equals("fresh")) {
+            web.settleFor(600_000);
+        }
+        if (maxUnavailable > 0) {
+            web.maxUnavailable(maxUnavailable);
+        }
+
+        web.atOnce(() -> web.update("v3").scale(0)).settleFor(60_000);
+
+        assertThat(web.update()).doesNotStartWith("paused");
+        assertThat(web.scale(4).settleFor(20_000).countRunning("v3")).isEqualTo(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aCanaryWithTooFewReplicasCanBeResumed(int replicas) {
+        Scenario web = withCanary(ShareStagesTest::waiting).scale(0).settleFor(20_000).scale(replicas).settleFor(20_000);
+
+        assertThat(web.resume().settleFor(20_000).update()).startsWith("completed");
+    }
+
+    @Test
+    void aResumeWithoutReplicasPassesOnlyOneStage() {
+        Scenario web = withCanary(update -> update.addPauseAfter(Share.newBuilder().setCount(2))).scale(0)
+                .settleFor(20_000).resume().settleFor(20_000);
+
+        assertThat(web.update()).startsWith("paused: update paused with too few replicas for its stage");
+        assertThat(status(web.scale(4).settleFor(30_000))).isEqualTo("2 old, 2 new");
+    }
+
     @Test
     void aLaterStageReturnsToo() {
         Scenario web = withCanary(update -> update.addPauseAfter(Share.newBuilder().setCount(2))).resume()

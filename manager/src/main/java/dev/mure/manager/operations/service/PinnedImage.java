@@ -103,10 +103,12 @@ public record PinnedImage(ClusterState state, Optional<Revision> current) {
     /** Returns a warning if a spec that is not pinned has the name of a pushed image. */
     public static Optional<String> shadowWarning(ClusterState state, TaskSpec task) {
         String image = task.getContainer().getImage();
-        return PushedImages.newest(state, image)
-                .filter(_ -> ImageName.parse(image).digest().isEmpty())
-                .map(pushed -> "image " + image + " was pushed to the cluster, but the service keeps taking it from a"
-                        + " registry: to switch, specify the image as " + pushed.getId());
+        return PushedImages.newest(state, image).map(pushed -> ImageName.parse(image).digest().isEmpty()
+                ? "image " + image + " was pushed to the cluster, but the service keeps taking it from a registry: to"
+                        + " switch, specify the image as " + pushed.getId()
+                : "image " + pushed.getName()
+                        + " was pushed to the cluster, but not with the specified digest, so nodes"
+                        + " pull it from a registry: if none has it, push that build, or remove the digest");
     }
 
     /**

@@ -212,6 +212,16 @@ class PushedImageRequestsTest {
         assertThat(registryQueries).isEmpty();
     }
 
+    /** As in an export from another cluster, which has its own build. */
+    @Test
+    void warnsOfADigestThatThePushedImageOfThatNameLacks() {
+        push(APP, 1);
+        create(APP);
+
+        assertThat(control.updateService(update(APP + '@' + digest(2), IMAGE_CHOICE_LOOK_UP).build()).getWarningsList())
+                .anyMatch(line -> line.endsWith("push that build, or remove the digest"));
+    }
+
     @Test
     void aPushRedirectsAServiceOfThatNameOnlyOnRequest() {
         create(APP);

@@ -222,7 +222,8 @@ class ShareStagesTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aCanaryWithTooFewReplicasCanBeResumed(int replicas) {
-        Scenario web = withCanary(ShareStagesTest::waiting).scale(0).settleFor(20_000).scale(replicas).settleFor(20_000);
+        Scenario web =
+                withCanary(ShareStagesTest::waiting).scale(0).settleFor(20_000).scale(replicas).settleFor(20_000);
 
         assertThat(web.resume().settleFor(20_000).update()).startsWith("completed");
     }

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.token;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ChangedServices;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployStackRequest;
@@ -143,7 +144,15 @@ public final class StackTokens {
             boolean hasRevision = step.getTouched() && !(isWaiting(name) && step.getRevision() == 0);
             long expected = hasRevision ? step.getRevision() : revision(name);
             return name + " from revision " + revision(name)
-                    + (currentRevision(name) == expected ? "" : " changed to " + currentRevision(name));
+                    + (currentRevision(name) == expected ? "" : " changed to " + currentRevision(name))
+                    + changedSettings(name);
+        }
+
+        /** Skips a step that is waiting, because it overwrites such changes when it starts. */
+        private List<String> changedSettings(String name) {
+            return state.serviceByName(name).filter(_ -> !isWaiting(name))
+                    .map(service -> ChangedServices.pathsOutsideContainer(state, service, step(name).getDeployed()))
+                    .orElse(List.of());
         }
 
         /** Names the count that a spec overwrites, which is the one after the service's step; empty for none. */

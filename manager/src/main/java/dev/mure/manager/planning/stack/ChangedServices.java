@@ -57,10 +57,28 @@ public final class ChangedServices {
                 : " was changed by hand: " + String.join(", ", service.getSettingsList()));
     }
 
+    /**
+     * Returns the paths of the changed settings, except for the replicas and the container. Labels, domains and most of
+     * the others change without a new revision.
+     */
+    public static List<String> pathsOutsideContainer(ClusterState state, Service service, DeployedSettings deployed) {
+        if (deployed.getFingerprintsCount() == 0) {
+            return List.of();
+        }
+        return ManualChanges.changed(deployed, currentSpec(state, service), () -> earlierSpecs(state, service)).stream()
+                .filter(path -> !path.startsWith("task.container.") && !ManualChanges.isContent(path)
+                        && !path.equals(ManualChanges.REPLICAS))
+                .toList();
+    }
+
+    private static ServiceSpec currentSpec(ClusterState state, Service service) {
+        return StoredSpec.of(service)
+                .setTask(state.currentRevision(service).orElseGet(Revision::getDefaultInstance).getTask()).build();
+    }
+
     private static List<String> settings(ClusterState state, String stack, Service service,
             DeployedSettings deployed) {
-        ServiceSpec spec = StoredSpec.of(service)
-                .setTask(state.currentRevision(service).orElseGet(Revision::getDefaultInstance).getTask()).build();
+        ServiceSpec spec = currentSpec(state, service);
         return ManualChanges.changed(deployed, spec, () -> earlierSpecs(state, service)).stream()
                 .filter(path -> !ManualChanges.isContent(path) || FileReference.in(spec.getTask())
                         .filter(file -> file.toString().equals(path)).flatMap(file -> file.in(state).stream())

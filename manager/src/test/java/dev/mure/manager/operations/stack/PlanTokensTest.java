@@ -28,6 +28,7 @@ import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
@@ -74,6 +75,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PlanTokensTest {
 
     private static final String WEB = "shop_web";
+    private static final Label OWNER = Label.newBuilder().setKey("owner").setValue("ann").build();
     private static final String REFUSAL = "ABORTED: modified concurrently: the request would no longer do what its plan"
             + " showed, so nothing was changed: review a new plan";
 
@@ -203,6 +205,12 @@ class PlanTokensTest {
                         byHand("web", variable("HOTFIX=1"))),
                 new Race("a stack's rollback would overwrite a scaling", TWO_RELEASES, stackRollback(0),
                         byHand("web", replicas(7))),
+                new Race("a stack's rollback would close a port that was published since", TWO_RELEASES,
+                        stackRollback(0), byHand("web", StackScenario.port(80))),
+                new Race("a deployment would remove a label that was added since", TWO_RELEASES,
+                        PlanTokensTest::deployment, byHand("db", spec -> spec.addLabels(OWNER))),
+                new Race("a stack's rollback would remove a label that was added since", TWO_RELEASES,
+                        stackRollback(0), byHand("web", spec -> spec.addLabels(OWNER))),
                 new Race("a hotfix of another service precedes the return to a deployment", THREE_RELEASES,
                         stackRollback(1), byHand("db", variable("HOTFIX=1"))),
                 new Race("two people return to different deployments", THREE_RELEASES, stackRollback(1),
@@ -238,6 +246,11 @@ class PlanTokensTest {
                 new Race("stack's rollback, new node and task", TWO_RELEASES, stackRollback(0), NOISE),
                 new Race("stack's rollback, update of a service that it leaves alone", TWO_RELEASES, stackRollback(0),
                         byHand("db", variable("HOTFIX=1"))),
+                new Race("stack's rollback, label of a service that it leaves alone", TWO_RELEASES, stackRollback(0),
+                        byHand("db", spec -> spec.addLabels(OWNER))),
+                new Race("stack's rollback, a step overwrites an earlier label",
+                        TWO_RELEASES.then(byHand("web", spec -> spec.addLabels(OWNER))).then(START_DEPLOYMENT),
+                        stackRollback(0), TIME_PASSES),
                 new Race("stack's rollback, scaling that it keeps",
                         deploy("app:1").then(shop -> shop.service("db", "db:2").deploySuccessfully()), stackRollback(0),
                         byHand("db", replicas(3))),

@@ -9,8 +9,10 @@ import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceVersion;
@@ -78,11 +80,18 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         if (!removesService && target.hasDeployed()) {
             // The result may differ from the plan's, for example in the number that a published port gets.
             step.setDeployed(rollingBack
-                    ? target.getDeployed()
+                    ? restoredSettings(target)
                     : ManualChanges.record(new ServiceViews(transaction.state()).spec(serviceOf(step).orElseThrow()),
                             target.getDeployed().getNamesReplicas()));
         }
         markStarted(step);
+    }
+
+    /** Host access that was disabled since is not restored, and that is no change made by hand. */
+    private DeployedSettings restoredSettings(ServiceVersion target) {
+        ServiceVersion.Builder restored = target.toBuilder();
+        ManualChanges.replaceSpec(restored, HostAccessPolicy.restrict(transaction.state(), target.getSpec()));
+        return restored.getDeployed();
     }
 
     /**

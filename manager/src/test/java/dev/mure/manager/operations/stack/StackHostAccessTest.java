@@ -202,5 +202,6 @@ class StackHostAccessTest {
         shop.runToEnd();
         assertThat(container().getImage()).isEqualTo("web:1");
         assertThat(container().getPrivileged()).isFalse();
+        assertThat(shop.view().getChangedByHandList()).isEmpty();
     }
 }

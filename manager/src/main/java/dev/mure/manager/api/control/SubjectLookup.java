@@ -38,7 +38,7 @@ public final class SubjectLookup {
                 .or(() -> state.serviceByName(reference))
                 .or(() -> byNameIncludingRemoved(state, reference));
         if (service.isPresent()) {
-            return explanations -> explanations.of(service.get());
+            return explanations -> explanations.inDetail(service.get());
         }
         if (state.nodes().stream()
                 .anyMatch(node -> node.getId().equals(reference) || node.getName().equals(reference))) {
@@ -63,7 +63,7 @@ public final class SubjectLookup {
                 state.services()
                         .stream()
                         .filter(service -> service.getId().startsWith(reference))
-                        .<Subject>map(service -> explanations -> explanations.of(service)),
+                        .<Subject>map(service -> explanations -> explanations.inDetail(service)),
                 state.nodes()
                         .stream()
                         .filter(node -> node.getId().startsWith(reference))

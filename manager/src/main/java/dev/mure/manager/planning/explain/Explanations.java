@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.cluster.ClusterBackupCauses;
 import dev.mure.manager.planning.explain.cluster.ContainedFailureCauses;
 import dev.mure.manager.planning.explain.cluster.DeployCertificateCauses;
@@ -140,6 +141,15 @@ public final class Explanations {
 
     public List<Explanation> of(Service service) {
         return render(find(service));
+    }
+
+    /** Also notes changes by hand, for a user who asks about this service. A list of services would only be cluttered. */
+    public List<Explanation> inDetail(Service service) {
+        List<Finding> findings = new ArrayList<>(find(service));
+        StackLabel.stackOf(service.getLabelsList()).flatMap(name -> state.objectNamed(NamedObject.KindCase.STACK, name))
+                .flatMap(stack -> ManualChangeCauses.of(state, stack, service))
+                .ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        return render(findings);
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.stack.ChangedServices;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ChangedService;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
 import dev.mure.v1.Urgency;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +18,16 @@ final class ManualChangeCauses {
     private ManualChangeCauses() {}
 
     static Optional<Cause> of(ClusterState state, NamedObject stack) {
-        List<ChangedService> changed = ChangedServices.of(state, stack);
+        return note(stack, ChangedServices.of(state, stack));
+    }
+
+    /** Names only the changes of one service. */
+    static Optional<Cause> of(ClusterState state, NamedObject stack, Service service) {
+        return note(stack, ChangedServices.of(state, stack).stream()
+                .filter(changed -> changed.getName().equals(service.getName())).toList());
+    }
+
+    private static Optional<Cause> note(NamedObject stack, List<ChangedService> changed) {
         if (changed.isEmpty()) {
             return Optional.empty();
         }

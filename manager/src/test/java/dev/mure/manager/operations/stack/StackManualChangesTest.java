@@ -9,6 +9,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.SubjectLookup;
 import dev.mure.manager.api.control.stack.ExportedStack;
 import dev.mure.manager.operations.object.UpdateFile;
 import dev.mure.manager.operations.service.RemoveService;
@@ -238,6 +239,20 @@ class StackManualChangesTest {
         });
         assertThat(new ExportedStack(shop.state(), "shop").export().getWarningsList()).containsExactly(line);
         assertThat(shop.deploySuccessfully().view().getChangedByHandList()).isEmpty();
+    }
+
+    @Test
+    void explainsOnlyItsOwnChangesForAService() throws Exception {
+        shop.service("api", "api:1").service("db", "db:1").service("web", "web:1").deploySuccessfully()
+                .updateManually("api", env("A=1")).updateManually("web", env("B=1")).advance(30);
+        Explanations explanations = new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY);
+
+        assertThat(SubjectLookup.find(shop.state(), "shop_web").explain(explanations)).singleElement()
+                .satisfies(note -> {
+                    assertThat(note.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
+                    assertThat(note.getDetailsList()).containsExactly("service shop_web was changed by hand: env B");
+                });
+        assertThat(SubjectLookup.find(shop.state(), "shop_db").explain(explanations)).isEmpty();
     }
 
     @Test

@@ -23,8 +23,8 @@ final class StackRollback implements Command {
                 "New services are removed, and removed services are restored, all in parallel. Named volumes, the"
                         + " effects of jobs, the protections of domains and the content that 'secret update' has set"
                         + " since are kept. Warns before an earlier image starts on upgraded data. Waits for"
-                        + " running jobs to finish. Within an hour of an automatic rollback, only --to goes further"
-                        + " back.")
+                        + " running jobs to finish. Within an hour of an automatic rollback or an abort, only --to"
+                        + " goes further back.")
                 .value("--to", "DEPLOYMENT", "Deployment to return to, as listed by 'stack history'.")
                 .plan("Dry run: show each service's target, and the jobs that are not undone.")
                 .value(PlanFlags.TOKEN, "TOKEN", PlanFlags.TOKEN_HELP))
@@ -63,7 +63,7 @@ final class StackRollback implements Command {
         if (response.getToDeployment() > 0) {
             return "Stack " + stack + " already runs deployment " + response.getToDeployment() + "; nothing changes";
         }
-        return "Stack " + stack + " was already rolled back automatically; nothing changes"
+        return "Stack " + stack + " was already rolled back; nothing changes"
                 + (response.getEarlierDeployment() == 0
                         ? ""
                         : ". To go further back: mure stack rollback --to " + response.getEarlierDeployment() + ' '

@@ -53,7 +53,7 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         return new StackHistory(state, object.getStack());
     }
 
-    /** True if an automatic rollback has completed recently, and nothing was deployed since. */
+    /** True if the rollback after a failure or an abort has completed recently, and nothing was deployed since. */
     public boolean isAlreadyRolledBack(long nowMillis) {
         StackRollout last = object.getStack().getRollout();
         return last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && !last.getFailedService().isEmpty()

@@ -266,6 +266,22 @@ class StackManualChangesTest {
         assertThat(notedChanges()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"crash:2, web:2", "job:2, crash:2"})
+    void notesNoJobThatARollbackHasLeftOrRestored(String migration, String web) throws Exception {
+        shop.service("migrate", "job:1", StackScenario.job()).service("web", "web:1", "migrate").deploy();
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+
+        shop.service("migrate", migration, spec -> env("A=1").apply(StackScenario.job().apply(spec)))
+                .service("web", web, "migrate").deploy();
+        if (migration.startsWith("job")) {
+            shop.advance(2).completeJob("migrate");
+        }
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(notedChanges()).isEmpty();
+    }
+
     @Test
     void notesContentAndARemovalAlsoAfterAFailedDeployment() throws Exception {
         shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").service("api", "api:1")

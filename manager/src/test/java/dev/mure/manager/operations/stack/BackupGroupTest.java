@@ -13,6 +13,7 @@ import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.BackupOrder;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.BackupRetention;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -107,7 +108,7 @@ class BackupGroupTest extends BackupFixture {
         assertThat(List.of(backups(), backups("wal"))).extracting(VolumeBackups::getCompleteMoment)
                 .containsOnly(moment);
         assertThat(orders("n1")).isEmpty();
-        assertThat(explain()).isEmpty();
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("changed-by-hand");
         assertThat(stack.state().featureLevel()).isEqualTo(level);
     }
 

@@ -376,11 +376,11 @@ class ExistingVolumesTest {
                 ManagerObservations.HEALTHY).all()).isEmpty();
 
         constrain("db", "n2");
-        assertThat(explain()).extracting(Explanation::getCause).containsExactly("data-elsewhere");
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("data-elsewhere", "changed-by-hand");
         shop.decide(new ReleaseVolume("data"));
         shop.advance(15);
         assertThat(placement()).startsWith("db.1=n2");
-        assertThat(explain()).isEmpty();
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("changed-by-hand");
     }
 
     @Test
@@ -518,7 +518,7 @@ class ExistingVolumesTest {
         shop.decide(new ReleaseVolume("files"));
         shop.advance(15);
         assertThat(placement()).isEqualTo("app.1=n1 cron.1=n1");
-        assertThat(explain()).isEmpty();
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("changed-by-hand");
     }
 
     @Test

@@ -169,7 +169,7 @@ class RotationsTest extends DeployerFixture {
 
         assertThat(shop.runningImages()).isEqualTo("web=web:1");
         assertThat(content("web")).isEqualTo("new");
-        assertThat(explain()).isEmpty();
+        assertThat(explain()).extracting(Explanation::getCause).containsExactly("changed-by-hand");
 
         assertThat(rollBackWeb(0).getUndoesRollback()).isTrue();
         assertThat(shop.runningImages()).isEqualTo("web=web:2");

@@ -421,8 +421,10 @@ class SlowStopsTest {
         assertThat(view.getWaitingForList()).containsExactly(
                 "shop_worker.1 waits for the old task to stop: 20m0s left at most");
         assertThat(view.hasEstimate()).isFalse();
-        assertThat(explanations().of(tasks().getLast())).isEqualTo(explanations().all());
-        assertThat(explanations().all()).singleElement().satisfies(note -> {
+        assertThat(explanations().all()).extracting(Explanation::getCause)
+                .containsExactly("changed-by-hand", "slow-stop");
+        assertThat(explanations().of(tasks().getLast())).isEqualTo(notes());
+        assertThat(notes()).singleElement().satisfies(note -> {
             assertThat(note.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
             assertThat(note.getDetailsList()).containsExactly(task + " on n1 is killed in 20m0s at the latest");
             assertThat(note.getCommand()).isEqualTo("mure service update --stop-grace-period 0s --detach shop_worker");

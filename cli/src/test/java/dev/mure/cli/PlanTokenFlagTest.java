@@ -98,7 +98,8 @@ class PlanTokenFlagTest extends TestWithManager {
 
     @ParameterizedTest
     @ValueSource(strings = {"service rollback redis --plan-token ", "service scale redis=2 --plan-token ",
-        "rollout promote redis --plan --plan-token 1", "service scale redis=2 web=2 --plan-token 1"})
+        "rollout promote redis --plan --plan-token 1", "service scale redis=2 web=2 --plan-token 1",
+        "stack deploy -c FILE --build --plan-token 1 shop"})
     void rejectsATokenThatWouldNotBeChecked(String commandLine) {
         assertThat(run(commandLine).exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(writes()).isEmpty();

@@ -11,6 +11,7 @@ import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
@@ -100,6 +101,11 @@ final class StackDeploy implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         boolean isPlan = PlanFlags.isPlan(flags);
+        // A push moves the image's name, so a refusal afterwards would not leave everything as it was.
+        if (flags.isSet(BUILD) && !PlanFlags.token(flags).isEmpty()) {
+            throw new CliUsageException("--build pushes before " + PlanFlags.TOKEN + " is checked: send the images with"
+                    + " 'mure image push', then plan and deploy without --build");
+        }
         ImageChoice choice = imageChoice(flags);
         String message = MessageFlag.value(flags);
         boolean restricted = invocation.usesDeployCertificate();
@@ -198,7 +204,9 @@ final class StackDeploy implements Command {
         MessageFlag.warnIfUnused(invocation, plan.getChangesList().stream().anyMatch(StackChange::hasRelease));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
-        PlanFlags.printToken(invocation, plan.getPlanToken());
+        if (!invocation.flags().isSet(BUILD)) {
+            PlanFlags.printToken(invocation, plan.getPlanToken());
+        }
         return PlanFlags.exitCode(invocation.flags(), plan.getChangesList().stream().map(StackChange::getEffect)
                 .anyMatch(effect -> effect != StackChange.Effect.UNCHANGED && effect != StackChange.Effect.LEFT));
     }

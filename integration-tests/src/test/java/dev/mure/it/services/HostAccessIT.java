@@ -63,7 +63,7 @@ class HostAccessIT {
 
         Files.writeString(file, COMPOSE_FILE);
         mure.type(refused.err().split("'", -1)[1]).succeeded();
-        assertThat(mure.type(deploy + " --plan").succeeded()).contains("devices: (none) -> /dev/zero:/dev/mine");
+        assertThat(mure.type(deploy + " --plan").succeeded()).contains("device: (none) -> /dev/zero:/dev/mine");
         mure.type(deploy).succeeded();
         assertThat(inspectContainer()).contains("\"PidMode\":\"host\"", "\"PathInContainer\":\"/dev/mine\"");
         assertThat(mure.type("mure service inspect --pretty shop_app").succeeded())

@@ -4,6 +4,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.bench.everyday.EverydayBenchmark;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ public final class BenchMain {
                 Map.entry("lab", new LabBenchmark()),
                 Map.entry("commit", new CommitBenchmark()),
                 Map.entry("cold-start", new ColdStartBenchmark()),
+                Map.entry("everyday", new EverydayBenchmark()),
                 Map.entry("requests", new RequestsBenchmark()),
                 Map.entry("docker-clients", new DockerClientsBenchmark()),
                 Map.entry("fleet", new FleetBenchmark()),
@@ -66,7 +68,7 @@ public final class BenchMain {
     }
 
     /** Prints a progress line to standard error. */
-    static void progress(String line) {
+    public static void progress(String line) {
         System.err.println(line);
     }
 

@@ -5,7 +5,7 @@ import dev.mure.it.CommandLineOptions;
 import java.util.List;
 
 /** A benchmark that {@link BenchMain} can run. */
-interface Benchmark {
+public interface Benchmark {
 
     /** Returns the names of the options that take a value. */
     List<String> options();

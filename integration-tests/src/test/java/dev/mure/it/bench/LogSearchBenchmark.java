@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -13,7 +14,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ final class LogSearchBenchmark implements Benchmark {
         json.addProperty("first_search_ms", ours.getFirst());
         json.addProperty("search_ms", median(ours));
         json.addProperty("zgrep_ms", median(theirs));
-        json.addProperty("agent_peak_mb", peakMegabytes(cluster.agent("a1").pid()));
+        json.addProperty("agent_peak_mb", ProcessMemory.peakResident(cluster.agent("a1").pid()) >> 10);
         json.addProperty("session_survived", sessionOf(cluster).equals(session));
         return json;
     }
@@ -109,11 +109,6 @@ final class LogSearchBenchmark implements Benchmark {
 
     private static long median(List<Long> values) {
         return values.stream().sorted().toList().get(values.size() / 2);
-    }
-
-    private static long peakMegabytes(long pid) throws IOException {
-        return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream().filter(line -> line.startsWith("VmHWM"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) / 1024).sum();
     }
 
     private static String sessionOf(ClusterHarness cluster) {

@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A series of samples: durations in seconds, ratios of durations, or other values. */
-final class Measurements {
+public final class Measurements {
 
     private final List<Double> samples = new ArrayList<>();
 
-    void add(Duration sample) {
+    public void add(Duration sample) {
         samples.add(seconds(sample));
     }
 
     /** Adds a sample that is not a duration. */
-    void add(double sample) {
+    public void add(double sample) {
         samples.add(sample);
     }
 
@@ -29,19 +29,19 @@ final class Measurements {
         return samples.size();
     }
 
-    double median() {
+    public double median() {
         List<Double> sorted = sorted();
         int middle = sorted.size() / 2;
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
     /** Returns the smallest sample that is greater than or equal to at least the given fraction of all samples. */
-    double quantile(double fraction) {
+    public double quantile(double fraction) {
         List<Double> sorted = sorted();
         return sorted.get(Math.max(0, (int) Math.ceil(fraction * sorted.size()) - 1));
     }
 
-    double max() {
+    public double max() {
         return sorted().getLast();
     }
 
@@ -53,12 +53,12 @@ final class Measurements {
     }
 
     /** Adds {@code samples}, {@code p50_s}, {@code p99_s} and {@code max_s}. */
-    void describe(JsonObject json) {
+    public void describe(JsonObject json) {
         describe(json, "");
     }
 
     /** Like {@link #describe(JsonObject)}, but prefixes each name. Adds nothing if there are no samples. */
-    void describe(JsonObject json, String prefix) {
+    public void describe(JsonObject json, String prefix) {
         if (count() > 0) {
             json.addProperty(prefix + "samples", count());
             json.addProperty(prefix + "p50_s", rounded(median()));
@@ -71,7 +71,7 @@ final class Measurements {
         return duration.toNanos() / 1e9;
     }
 
-    static BigDecimal rounded(double value) {
+    public static BigDecimal rounded(double value) {
         return BigDecimal.valueOf(value).setScale(3, RoundingMode.HALF_UP);
     }
 }

@@ -12,17 +12,30 @@ public final class CpuTime {
 
     private static final long MILLIS_PER_TICK = 10;
 
-    private final Path stat;
+    private final long pid;
     private final Duration baseline;
     private final long startNanos = System.nanoTime();
 
     public CpuTime(long pid) {
-        stat = Path.of("/proc/" + pid + "/stat");
-        baseline = total();
+        this.pid = pid;
+        baseline = total(pid);
+    }
+
+    /** Returns the CPU time that a process and all its descendants have used since they started. */
+    public static Duration ofTree(ProcessHandle process) {
+        Duration sum = total(process.pid());
+        for (ProcessHandle descendant : process.descendants().toList()) {
+            try {
+                sum = sum.plus(total(descendant.pid()));
+            } catch (UncheckedIOException _) {
+                // It has just exited.
+            }
+        }
+        return sum;
     }
 
     public Duration used() {
-        return total().minus(baseline);
+        return total(pid).minus(baseline);
     }
 
     /** Returns the average number of cores in use; 1 is one fully busy core. */
@@ -30,9 +43,9 @@ public final class CpuTime {
         return (double) used().toNanos() / (System.nanoTime() - startNanos);
     }
 
-    private Duration total() {
+    private static Duration total(long pid) {
         try {
-            String line = Files.readString(stat);
+            String line = Files.readString(Path.of("/proc/" + pid + "/stat"));
             String[] afterName = line.substring(line.lastIndexOf(')') + 2).split(" ", -1);
             // The fields utime, stime, cutime and cstime.
             long ticks = Arrays.stream(afterName, 11, 15).mapToLong(Long::parseLong).sum();

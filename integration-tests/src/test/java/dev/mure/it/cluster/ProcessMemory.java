@@ -19,6 +19,7 @@ public record ProcessMemory(long heap, long resident) {
     /** Matches the total of each heap generation, but not the lines below it, which that total includes. */
     private static final Pattern USED = Pattern.compile("(?m)^ *(?!Metaspace|class space).*total.* used ([0-9]+)K");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+([0-9]+) kB");
+    private static final Pattern PEAK_RESIDENT = Pattern.compile("VmHWM:\\s+([0-9]+) kB");
 
     /** Forces a garbage collection in the process, then measures its memory. */
     public static ProcessMemory afterCollection(long pid) throws IOException, InterruptedException {
@@ -29,7 +30,16 @@ public record ProcessMemory(long heap, long resident) {
 
     /** Returns the resident set size of any process, in kilobytes. */
     public static long resident(long pid) throws IOException {
-        return sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status")));
+        return sum(RESIDENT, status(pid));
+    }
+
+    /** Returns the highest resident set size that a process has had, in kilobytes. */
+    public static long peakResident(long pid) throws IOException {
+        return sum(PEAK_RESIDENT, status(pid));
+    }
+
+    private static String status(long pid) throws IOException {
+        return Files.readString(Path.of("/proc", Long.toString(pid), "status"));
     }
 
     private static long sum(Pattern pattern, String text) throws IOException {

@@ -1,0 +1,10 @@
+package dev.mure.it.bench.everyday;
+
+final class LogOperations {
+
+    private LogOperations() {}
+
+    static void measure(Report report) {
+        report.json().addProperty("measured", "nothing");
+    }
+}

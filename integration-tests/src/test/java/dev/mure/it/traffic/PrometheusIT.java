@@ -88,7 +88,8 @@ class PrometheusIT {
     }
 
     private void create(String name, String flag, String script) {
-        mure.run("service", "create", "--detach", "--name", name, "--env=PASSWORD=hidden", flag, "bb:1", "/bin/busybox", "sh", "-c", script)
+        mure.run("service", "create", "--detach", "--name", name, "--env=PASSWORD=hidden", flag, "bb:1", "/bin/busybox",
+                "sh", "-c", script)
                 .succeeded();
     }
 

@@ -164,7 +164,7 @@ public final class Convergence {
         if (rollout.getFailure().getLastOutputCount() > 0) {
             lines.add(CrashReport.logHint(serviceName()));
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     /** Returns the warning about an update that succeeded although tasks failed; empty otherwise. */

@@ -39,7 +39,7 @@ final class ServiceWaits {
         }
         List<Wait> truncated = new ArrayList<>(waits.subList(0, MAX_LINES));
         truncated.add(Wait.ofOmitted(waits.size() - MAX_LINES));
-        return truncated;
+        return List.copyOf(truncated);
     }
 
     /** Returns each slot's wait, or else the state of its task. Omits slots whose turn has not come. */
@@ -86,6 +86,6 @@ final class ServiceWaits {
                         Wait.of(wait, clockMillis), !outcome.isEmpty() && listedOutcomes.add(outcome))));
             }
         }
-        return entries;
+        return List.copyOf(entries);
     }
 }

@@ -60,7 +60,7 @@ public final class DockerPrivileges {
                 options.add(labelPrefix(part) + context.string(part));
             }
         }
-        return options;
+        return List.copyOf(options);
     }
 
     /** Returns the options that Docker can express; an empty object if there are none. */

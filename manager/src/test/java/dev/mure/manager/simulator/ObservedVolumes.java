@@ -107,10 +107,10 @@ final class ObservedVolumes {
             }
         }
         if (!starting.isEmpty()) {
-            return starting;
+            return Collections.unmodifiableSet(starting);
         }
         Set<String> ofReplicas = ObservedMounts.sharesVolume(state, task) ? nodesOfReplicas(state, task) : Set.of();
-        return ofReplicas.isEmpty() ? ofOthers : ofReplicas;
+        return Collections.unmodifiableSet(ofReplicas.isEmpty() ? ofOthers : ofReplicas);
     }
 
     /** Returns the nodes whose copies the service has used, unless the task's slot was released from them. */

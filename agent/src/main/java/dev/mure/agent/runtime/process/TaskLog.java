@@ -196,7 +196,7 @@ final class TaskLog {
                         entries.removeFirst();
                     }
                 }
-                return fragments;
+                return List.copyOf(fragments);
             }
         }
 

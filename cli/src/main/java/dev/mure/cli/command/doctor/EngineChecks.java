@@ -96,7 +96,7 @@ public final class EngineChecks {
         } else {
             findings.add(Diagnosis.skipped(SUBJECT, "its configuration, because 'docker info' fails"));
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     private Diagnosis diagnose(IOException failure) {

@@ -237,7 +237,7 @@ final class OverviewPage {
         List<StyledLine> lines =
                 new ArrayList<>(List.of(inline && !textLines.isEmpty() ? stats.plus(textLines.removeFirst()) : stats));
         textLines.stream().map(indent::plus).forEach(lines::add);
-        return lines;
+        return List.copyOf(lines);
     }
 
     /** Omits the image's name if the line is too long, because truncation would cut off the version or the next run. */

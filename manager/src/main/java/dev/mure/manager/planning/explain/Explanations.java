@@ -273,7 +273,7 @@ public final class Explanations {
         Optional<Cause> serviceCause = serviceCauses.of(service);
         serviceCause.ifPresent(cause -> findings.add(Finding.of(service, cause)));
         if (service.getRemoved()) {
-            return findings;
+            return List.copyOf(findings);
         }
         Optional<Cause> imageCause = ImageCauses.of(state, service);
         imageCause.ifPresent(cause -> findings.add(Finding.of(service, cause)));
@@ -311,7 +311,7 @@ public final class Explanations {
         piledReplicas.of(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         HealthCheckCauses.redirectedProbe(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         OutdatedFiles.of(state, service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
-        return findings;
+        return List.copyOf(findings);
     }
 
     private List<Cause> endpointCauses(Service service) {

@@ -70,7 +70,7 @@ public final class DivergenceRecords {
                 mutations.add(HeldNodes.release(node.getId()));
             }
         }
-        return mutations;
+        return List.copyOf(mutations);
     }
 
     /** Returns the agents that have applied entries which the state lacks. */

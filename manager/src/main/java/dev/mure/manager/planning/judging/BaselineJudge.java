@@ -195,7 +195,7 @@ final class BaselineJudge {
             if (!recorded.equals(revision)) {
                 mutations.add(Mutation.newBuilder().setPutRevision(recorded).build());
             }
-            return mutations;
+            return List.copyOf(mutations);
         }
 
         /** A revision with a failure on record gets the time to redeem it, if requests come. */

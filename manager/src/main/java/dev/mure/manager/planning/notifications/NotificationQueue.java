@@ -88,7 +88,7 @@ public final class NotificationQueue {
                 mutations.add(remove(object.getId()));
             }
         }
-        return mutations;
+        return List.copyOf(mutations);
     }
 
     /** Returns the number of notifications that wait for a receiver. */

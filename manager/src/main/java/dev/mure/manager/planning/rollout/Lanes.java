@@ -73,7 +73,7 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
                 requeued.add(slot);
             }
         }
-        return requeued;
+        return List.copyOf(requeued);
     }
 
     /** Returns the slots whose tasks are prepared before they get a lane, so that they can begin with the swap. */

@@ -18,6 +18,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +76,7 @@ public final class PullAhead {
                 pulls.put(old.getId(), pull);
             }
         }
-        return pulls;
+        return Collections.unmodifiableMap(pulls);
     }
 
     private Optional<ImagePull> imageOf(long revision) {

@@ -56,7 +56,7 @@ public final class RevisionMarks {
                 changed.add(marked.build());
             }
         }
-        return changed;
+        return List.copyOf(changed);
     }
 
     /**
@@ -79,7 +79,7 @@ public final class RevisionMarks {
                 numbers.add(revision.getNumber());
             }
         }
-        return numbers;
+        return List.copyOf(numbers);
     }
 
     /** Sets or clears the mark of a revision and of those that are equal to it. */

@@ -11,6 +11,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -65,7 +66,7 @@ public final class StageScaling {
                 kept.add(slot.number());
             }
         }
-        return kept;
+        return Collections.unmodifiableSet(kept);
     }
 
     /** True if an update waits at a stage by number of slots, but scaling has left it no new task to check. */

@@ -24,6 +24,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -348,7 +349,7 @@ final class NodeRanking {
      */
     private List<Candidate> allowedNodes(TaskClass taskClass) {
         if (taskClass.onlyNodeId.isEmpty() && taskClass.data.required().isEmpty()) {
-            return candidates;
+            return Collections.unmodifiableList(candidates);
         }
         return taskClass.data.required()
                 .filter(_ -> taskClass.onlyNodeId.isEmpty())

@@ -9,6 +9,7 @@ import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.Order;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +75,7 @@ public final class SlotOverlap {
                             ? certainlyHeld(state, tasksOnNode)
                             : reservedForLater(state, tasksOnNode));
         });
-        return takenOver;
+        return Collections.unmodifiableMap(takenOver);
     }
 
     /** The order of a slot's restart is settled when its new task is created, whatever the last rollout chose. */

@@ -5,6 +5,7 @@ import dev.mure.manager.replication.raft.voters.FollowerProgress;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,6 @@ public final class VoterHealth {
         long committed = server.commitIndex();
         Map<String, Long> lag = new HashMap<>();
         server.commitIndexes().forEach((peer, index) -> lag.put(peer, Math.max(0, committed - index)));
-        return lag;
+        return Collections.unmodifiableMap(lag);
     }
 }

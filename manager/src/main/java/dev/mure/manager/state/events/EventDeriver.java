@@ -519,7 +519,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             }
             events.add(event("volume", UPDATE, volume, attributes));
         }
-        return events;
+        return List.copyOf(events);
     }
 
     private static String moveState(VolumeMove move) {

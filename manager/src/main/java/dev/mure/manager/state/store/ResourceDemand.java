@@ -65,7 +65,7 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
                         resource.getDiscreteResourceSpec().getValue(), Long::sum);
             }
         }
-        return counted;
+        return Collections.unmodifiableSortedMap(counted);
     }
 
     /** Returns the demand of running both concurrently. */

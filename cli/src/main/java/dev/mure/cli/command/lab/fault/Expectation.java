@@ -54,7 +54,7 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
             }
         }
         expectations.add(new Expectation("no acknowledged write is lost", snapshot -> snapshot.writes().lost() == 0));
-        return expectations;
+        return List.copyOf(expectations);
     }
 
     /** Returns the managers that can reach a quorum, and so can become leader. */

@@ -43,6 +43,7 @@ import dev.mure.v1.UpdateServiceResponse;
 import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -266,7 +267,7 @@ public final class ImageResolver {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(name));
             }
         }).forEach(images::putAll);
-        return images;
+        return Collections.unmodifiableMap(images);
     }
 
     private static boolean needsResolving(ClusterState state, ServiceSpec spec, ImageChoice choice) {

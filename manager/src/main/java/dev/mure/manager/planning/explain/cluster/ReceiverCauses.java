@@ -32,7 +32,7 @@ public final class ReceiverCauses {
                         failing(object.getName(), receiver)));
             }
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     private static Cause failing(String name, Receiver receiver) {

@@ -64,7 +64,7 @@ public final class DomainCauses {
                 causes.addAll(ofCertificate(views().of(new ServiceDomain(service, domain))));
             }
         }
-        return causes;
+        return List.copyOf(causes);
     }
 
     private DomainViews views() {

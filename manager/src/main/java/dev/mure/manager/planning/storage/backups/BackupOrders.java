@@ -169,7 +169,7 @@ public final class BackupOrders {
                 }
                 new BackupAttempts(state, record.getName(), backups, nowMillis).finish(result);
                 changed.add(record.toBuilder().setVolumeBackups(backups).build());
-                return changed;
+                return List.copyOf(changed);
             }
             for (int i = 0; i < backups.getLocationsCount(); i++) {
                 BackupLocation.Builder location = backups.getLocationsBuilder(i);

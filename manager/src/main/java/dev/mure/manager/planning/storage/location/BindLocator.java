@@ -299,7 +299,7 @@ public final class BindLocator {
             }
         }
         nodes.keySet().retainAll(mounts.data);
-        return nodes;
+        return Collections.unmodifiableMap(nodes);
     }
 
     /** Empty if the task has no paths, or no choice of nodes. A one-off task uses the record of its origin. */

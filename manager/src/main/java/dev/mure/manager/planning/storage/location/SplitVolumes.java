@@ -43,7 +43,7 @@ public final class SplitVolumes {
         Set<Set<String>> locations = new HashSet<>(nodesByService.values());
         for (Set<String> nodes : locations) {
             if (locations.stream().anyMatch(others -> Collections.disjoint(nodes, others))) {
-                return servicesByNode;
+                return Collections.unmodifiableMap(servicesByNode);
             }
         }
         return Map.of();

@@ -50,7 +50,7 @@ public final class MoveResults {
                     if (result.getDamaged()) {
                         withDamage(state, VolumeMoves.restore(move, volume), result, nowMillis).ifPresent(updated::add);
                     }
-                    return updated;
+                    return List.copyOf(updated);
                 }
             }
         }

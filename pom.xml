@@ -166,14 +166,14 @@
     <protoc.version>3.25.9</protoc.version>
 
     <acme4j.version>4.0.0</acme4j.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <axe-core.version>4.11.0</axe-core.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <axe-core.version>4.11.3</axe-core.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <docker-java.version>3.7.1</docker-java.version>
-    <errorprone.version>2.52.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <gson.version>2.15.0</gson.version>
     <h2spec.version>0.6</h2spec.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -185,17 +185,17 @@
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.10</logback.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
-    <playwright.version>1.64.0</playwright.version>
+    <playwright.version>1.66.1</playwright.version>
     <prometheus.version>1.10.0</prometheus.version>
     <!-- The edits in common/ratis address the lines of exactly this version. -->
     <ratis.version>3.3.0</ratis.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
-    <surefire.version>3.6.1</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
   </properties>
 
   <dependencyManagement>
@@ -359,7 +359,7 @@
         <!-- Only for the compiler, which reads the annotations of docker-java's transport. -->
         <groupId>org.immutables</groupId>
         <artifactId>value-annotations</artifactId>
-        <version>2.12.2</version>
+        <version>2.12.3</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>
@@ -494,8 +494,7 @@
         <version>${hdrhistogram.version}</version>
       </dependency>
 
-      <!-- Resolves version conflicts between transitive dependencies: each is pinned to the newest requested
-           version. -->
+      <!-- Resolves version conflicts between transitive dependencies: each is pinned to its latest release. -->
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
@@ -504,17 +503,17 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.6.0-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>commons-codec</groupId>
         <artifactId>commons-codec</artifactId>
-        <version>1.19.0</version>
+        <version>1.23.0</version>
       </dependency>
       <dependency>
         <groupId>commons-io</groupId>
         <artifactId>commons-io</artifactId>
-        <version>2.21.0</version>
+        <version>2.22.0</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>
@@ -524,7 +523,7 @@
       <dependency>
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-lang3</artifactId>
-        <version>3.19.0</version>
+        <version>3.22.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -555,19 +554,19 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -611,14 +610,13 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.5.1</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <!-- In the public libraries: writes a pom without this parent, for the archive's Maven repository. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <!-- The last version that runs on Maven 3.8. -->
-          <version>1.8.0</version>
+          <version>1.10.2</version>
           <executions>
             <execution>
               <id>flatten</id>
@@ -639,7 +637,7 @@
           <!-- In the libraries: fails the build if a public signature of the last release is gone or changed. -->
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
-          <version>0.24.2</version>
+          <version>1.1.0</version>
           <executions>
             <execution>
               <id>compatibility</id>
@@ -671,26 +669,26 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.0</version>
+          <version>2.11.1</version>
         </plugin>
         <plugin>
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
-          <version>2.9.1</version>
+          <version>2.9.3</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The last release line that runs on Maven 3.8. -->
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
 
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, because Maven itself may run on an older JDK than the compiler. -->
+            <!-- Forked, so that the compiler gets JVM options of its own. -->
             <fork>true</fork>
+            <executable>${java.home}/bin/javac</executable>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <!-- See the profile `benchmarks`. -->
@@ -745,27 +743,8 @@
 
     <plugins>
       <plugin>
-        <!-- Finds a JDK 25 on the host, whichever JDK runs Maven. The execution id doubles as the error message if
-             there is none. The plugin is not marked thread-safe, but the first module finds the JDK before the others
-             start; .mvn/jvm.config suppresses Maven's warning about it. -->
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <id>Mure is built with JDK 25 or newer and none was found: install one, or set JAVA25_HOME</id>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -775,8 +754,13 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
+                  <message>Mure is built with Maven 3.10 or newer: install it, and put it first in the PATH</message>
                 </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                  <message>Mure is built with JDK 25 or newer: install one, and set JAVA_HOME</message>
+                </requireJavaVersion>
                 <dependencyConvergence />
                 <banDuplicatePomDependencyVersions />
               </rules>
@@ -789,7 +773,7 @@
         <!-- To format: mvn spotless:apply -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <lineEndings>UNIX</lineEndings>
           <java>

@@ -14,11 +14,6 @@ updates:
         patterns: ["*"]
         exclude-patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*", "org.apache.ratis:*"]
         update-types: [minor, patch]
-    ignore:
-      # Their later versions need Maven 3.9.
-      - dependency-name: org.codehaus.mojo:flatten-maven-plugin
-      - dependency-name: io.github.ascopes:protobuf-maven-plugin
-        update-types: ["version-update:semver-major"]
 
   - package-ecosystem: npm
     directory: /cli

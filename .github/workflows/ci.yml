@@ -31,6 +31,12 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$PWD" && .ci/run ${{ matrix.part }}
 
@@ -73,7 +79,10 @@ jobs:
           java-version: 25
           # The packages include this runtime, with its rules of time zones.
           check-latest: true
-      - run: sudo apt-get -q update && sudo apt-get -q -y --no-install-recommends install maven jq
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - run: sudo apt-get -q update && sudo apt-get -q -y --no-install-recommends install jq
       - run: packages/release --no-tests "${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v4
         with:

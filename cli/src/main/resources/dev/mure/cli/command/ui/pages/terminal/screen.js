@@ -67,7 +67,7 @@ export class Screen {
   write(chunk) {
     const text = this.#pending + chunk;
     this.#pending = '';
-    for (let offset = 0; offset < text.length; ) {
+    for (let offset = 0; offset < text.length;) {
       const character = String.fromCodePoint(text.codePointAt(offset) ?? 0);
       SEQUENCE.lastIndex = PARTIAL_SEQUENCE.lastIndex = offset;
       const sequence = character === '\x1b' ? SEQUENCE.exec(text) : null;

@@ -157,6 +157,20 @@ public final class EngineApi {
         }
     }
 
+    public void createOverlayNetwork(String name) {
+        call(Request.post("/networks/create").withJson(new Gson().toJson(Map.of("Name", name, "Driver", "overlay"))),
+                201);
+    }
+
+    /** Returns the response. */
+    public String createService(String specJson) {
+        return call(Request.post("/services/create").withJson(specJson), 201);
+    }
+
+    public int taskCount() {
+        return JsonParser.parseString(call(Request.get("/tasks"), 200)).getAsJsonArray().size();
+    }
+
     private String call(Request request, int expectedStatus) {
         try {
             Response response = HttpConnection.exchange(engine, request, TIMEOUT);

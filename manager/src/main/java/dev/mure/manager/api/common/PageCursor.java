@@ -1,5 +1,6 @@
 package dev.mure.manager.api.common;
 
+import com.google.common.collect.ComparisonChain;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Task;
@@ -10,7 +11,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;
-import java.util.Comparator;
 
 /**
  * The position of an element in a paginated list. Elements are ordered by name, then id; tasks by their service's name
@@ -22,15 +22,6 @@ import java.util.Comparator;
 public record PageCursor(String name, String id, int slot, long createdVersion,
         String taskId) implements Comparable<PageCursor> {
 
-    /** Tasks without a service sort last. */
-    private static final Comparator<PageCursor> ORDER =
-            Comparator.comparing((PageCursor cursor) -> cursor.id().isEmpty())
-                    .thenComparing(PageCursor::name)
-                    .thenComparing(PageCursor::id)
-                    .thenComparingInt(PageCursor::slot)
-                    .thenComparing(PageCursor::createdVersion, Comparator.reverseOrder())
-                    .thenComparing(PageCursor::taskId);
-
     public static PageCursor of(String name, String id) {
         return new PageCursor(name, id, 0, 0, "");
     }
@@ -40,9 +31,18 @@ public record PageCursor(String name, String id, int slot, long createdVersion,
         return new PageCursor(name, id, task.getSlot(), task.getMeta().getCreatedVersion(), task.getId());
     }
 
+    /** Tasks without a service sort last. */
     @Override
     public int compareTo(PageCursor other) {
-        return ORDER.compare(this, other);
+        // Unlike a chain of comparators, this is inlined. Each page of a list sorts all remaining elements.
+        return ComparisonChain.start()
+                .compareFalseFirst(id.isEmpty(), other.id.isEmpty())
+                .compare(name, other.name)
+                .compare(id, other.id)
+                .compare(slot, other.slot)
+                .compare(other.createdVersion, createdVersion)
+                .compare(taskId, other.taskId)
+                .result();
     }
 
     /** Encodes the cursor as the page token that clients send back. */

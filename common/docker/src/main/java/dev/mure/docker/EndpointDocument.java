@@ -3,40 +3,28 @@ package dev.mure.docker;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.EndpointSpec;
-import dev.mure.v1.NetworkView;
 import dev.mure.v1.ServiceSpec;
-import dev.mure.v1.ServiceView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** Builds Docker's JSON for a service's endpoint: both the requested spec and the actual state. */
 public final class EndpointDocument {
     private EndpointDocument() {}
 
-    public static TemplateObject of(ServiceView service, List<NetworkView> networks) {
-        ServiceSpec spec = service.getSpec();
+    static TemplateObject of(ServiceSpec spec, Map<String, String> virtualIps) {
         TemplateObject document = new TemplateObject().put("Spec", endpointSpec(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
-        List<Object> addresses = new ArrayList<>();
-        virtualIps(service.getId(), networks).forEach((network, address) -> addresses
-                .add(new TemplateObject().put("NetworkID", network).put("Addr", address)));
-        putUnlessEmpty(document, "VirtualIPs", addresses);
-        return document;
+        return withVirtualIps(document, virtualIps);
     }
 
-    /** Returns a service's virtual IPs in CIDR notation, keyed by network id. */
-    public static Map<String, String> virtualIps(String serviceId, List<NetworkView> networks) {
-        Map<String, String> addresses = new TreeMap<>();
-        for (NetworkView view : networks) {
-            String subnet = view.getNetwork().getNetwork().getSubnet();
-            view.getServicesList().stream()
-                    .filter(service -> service.getId().equals(serviceId) && !service.getVirtualIp().isEmpty())
-                    .forEach(service -> addresses.put(view.getNetwork().getId(),
-                            service.getVirtualIp() + subnet.substring(subnet.indexOf('/'))));
-        }
-        return addresses;
+    /** Adds a service's addresses, which are keyed by network id. */
+    public static TemplateObject withVirtualIps(TemplateObject endpoint, Map<String, String> virtualIps) {
+        List<Object> addresses = new ArrayList<>();
+        virtualIps.forEach((network, address) -> addresses
+                .add(new TemplateObject().put("NetworkID", network).put("Addr", address)));
+        putUnlessEmpty(endpoint, "VirtualIPs", addresses);
+        return endpoint;
     }
 
     /** Returns the endpoint as requested: Docker's {@code EndpointSpec}. */

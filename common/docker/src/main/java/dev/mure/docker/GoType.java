@@ -7,9 +7,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.mure.node.NodeAddress;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -95,13 +97,21 @@ record GoType(JsonElement zero, Decoder decoder) {
 
     static GoType struct(Field... declared) {
         List<Field> fields = List.of(declared);
+        Map<String, String> canonicalNames = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        fields.forEach(field -> canonicalNames.put(field.name, field.name));
+        Set<String> names = Set.copyOf(canonicalNames.keySet());
         return new GoType(new JsonObject(), (json, path) -> {
-            Map<String, JsonElement> input = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-            input.putAll(JsonValues.object(json, path).asMap());
+            Map<String, JsonElement> input = new HashMap<>();
+            for (Map.Entry<String, JsonElement> entry : JsonValues.object(json, path).entrySet()) {
+                String key = entry.getKey();
+                input.put(names.contains(key) ? key : canonicalNames.getOrDefault(key, key), entry.getValue());
+            }
             JsonObject object = new JsonObject();
             for (Field field : fields) {
-                write(object, field, input.getOrDefault(field.name, JsonNull.INSTANCE),
-                        path.isEmpty() ? field.name : path + '.' + field.name);
+                JsonElement value = input.getOrDefault(field.name, JsonNull.INSTANCE);
+                if (!value.isJsonNull() || field.presence == Presence.ALWAYS) {
+                    write(object, field, value, path.isEmpty() ? field.name : path + '.' + field.name);
+                }
             }
             return object;
         });

@@ -15,14 +15,20 @@ public final class ServiceDocument {
     private ServiceDocument() {}
 
     public static TemplateObject of(ServiceView service, List<NetworkView> networks) {
+        return of(service, spec(service.getSpec()),
+                EndpointDocument.of(service.getSpec(), new VirtualIpIndex(networks).of(service.getId())));
+    }
+
+    /** Returns the document around a spec and an endpoint that have been rendered. */
+    public static TemplateObject of(ServiceView service, Object spec, TemplateObject endpoint) {
         TemplateObject document = new TemplateObject();
         document.put("ID", service.getId());
         document.put("Version", new TemplateObject().put("Index", service.getSpecVersion()));
         document.put("Revision", service.getRevision());
         document.put("CreatedAt", DockerText.of(service.getMeta().getCreatedAt()));
         document.put("UpdatedAt", DockerText.of(service.getMeta().getUpdatedAt()));
-        document.put("Spec", spec(service.getSpec()));
-        document.put("Endpoint", EndpointDocument.of(service, networks));
+        document.put("Spec", spec);
+        document.put("Endpoint", endpoint);
         if (service.hasRollout()) {
             document.put("UpdateStatus", updateStatus(service.getRollout()));
             document.put("Rollout", rollout(service.getRollout()));

@@ -24,9 +24,26 @@ import org.jspecify.annotations.Nullable;
 public final class SpecDocument {
     private static final String WRITTEN_ELSEWHERE = "-";
 
-    private SpecDocument() {}
+    private static final SpecDocument FOR_TEMPLATES = new SpecDocument(true);
+    private static final SpecDocument FOR_JSON = new SpecDocument(false);
+
+    /** Templates can read the omitted fields, which are most of a spec's. */
+    private final boolean withOmitted;
+
+    private SpecDocument(boolean withOmitted) {
+        this.withOmitted = withOmitted;
+    }
 
     public static TemplateObject of(Message source) {
+        return FOR_TEMPLATES.convert(source);
+    }
+
+    /** Like {@link #of}, for a document that is only written as JSON. */
+    static TemplateObject forJson(Message source) {
+        return FOR_JSON.convert(source);
+    }
+
+    private TemplateObject convert(Message source) {
         TemplateObject document = new TemplateObject();
         for (FieldDescriptor field : source.getDescriptorForType().getFields()) {
             OneofDescriptor oneof = field.getRealContainingOneof();
@@ -39,13 +56,17 @@ public final class SpecDocument {
         return document;
     }
 
-    private static void put(TemplateObject document, Message source, FieldDescriptor field) {
+    private void put(TemplateObject document, Message source, FieldDescriptor field) {
+        boolean omitted = isEmpty(source, field) && !field.getOptions().getExtension(DockerOptions.dockerAlways);
+        if (omitted && !withOmitted) {
+            return;
+        }
         String name = dockerName(field);
         if (name.equals(WRITTEN_ELSEWHERE)) {
             return;
         }
         Object value = value(source, field);
-        if (field.getOptions().getExtension(DockerOptions.dockerAlways) || !isEmpty(source, field)) {
+        if (!omitted) {
             document.put(name, value);
         } else if (value instanceof TemplateObject shape) {
             document.putOmittedObject(name, shape);
@@ -55,10 +76,10 @@ public final class SpecDocument {
     }
 
     /** Converts a oneof, for example to {@code "Mode": {"Replicated": {"Replicas": 3}}}. */
-    private static TemplateObject oneofToDocument(Message source, OneofDescriptor oneof) {
+    private TemplateObject oneofToDocument(Message source, OneofDescriptor oneof) {
         TemplateObject document = new TemplateObject();
         for (FieldDescriptor field : oneof.getFields()) {
-            TemplateObject value = of((Message) source.getField(field));
+            TemplateObject value = convert((Message) source.getField(field));
             if (source.hasField(field)) {
                 document.put(dockerName(field), value);
             } else {
@@ -87,7 +108,7 @@ public final class SpecDocument {
                 : !source.hasField(field);
     }
 
-    private static @Nullable Object value(Message source, FieldDescriptor field) {
+    private @Nullable Object value(Message source, FieldDescriptor field) {
         Object value = source.getField(field);
         if (!(value instanceof List<?> list)) {
             return value(value);
@@ -108,11 +129,11 @@ public final class SpecDocument {
                 && field.getMessageType().equals(Label.getDescriptor());
     }
 
-    private static @Nullable Object value(Object value) {
+    private @Nullable Object value(Object value) {
         return switch (value) {
             case Duration duration -> ProtoTime.toDuration(duration);
             case Share share -> shareValue(share);
-            case Message source -> of(source);
+            case Message source -> convert(source);
             case EnumValueDescriptor constant -> enumName(constant);
             case Float ratio -> DockerText.decimal(ratio);
             default -> value;

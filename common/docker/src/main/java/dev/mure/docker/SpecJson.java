@@ -9,6 +9,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.node.template.JsonTreeWriter.Serialized;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.SentField;
 import dev.mure.v1.ServiceSpec;
@@ -21,7 +22,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -76,7 +76,9 @@ public final class SpecJson {
      * @param slots as for {@link RoundTrip#toDocker}
      */
     public static SpecJson of(ServiceSpec spec, int slots) {
-        String text = JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(spec, slots)));
+        ServiceSpec shown = RoundTrip.toDocker(spec, slots);
+        String text = JsonTreeWriter
+                .compact(SpecDocument.forJson(shown).put("EndpointSpec", EndpointDocument.endpointSpec(shown)));
         JsonObject json = JsonParser.parseString(text).getAsJsonObject();
         JsonObject privileges = DockerPrivileges.toJson(spec.getTask().getContainer().getSecurityOptionsList());
         set(json, PRIVILEGES, privileges.isEmpty() ? null : privileges);
@@ -250,16 +252,19 @@ public final class SpecJson {
         return published;
     }
 
-    /** Returns the spec as a tree for {@link JsonTreeWriter}. */
-    public Map<String, @Nullable Object> toTree() {
-        return JsonValues.toMap(json);
+    public Serialized serialized() {
+        return new Serialized(json.toString());
+    }
+
+    public Serialized serializedEndpoint() {
+        return new Serialized(String.valueOf(json.get("EndpointSpec")));
     }
 
     /** Returns the task template as the spec of a task, in which Swarm omits the runtime. */
-    public Map<String, @Nullable Object> toTaskTree() {
+    public Serialized serializedTask() {
         JsonObject task = json.getAsJsonObject(TASK).deepCopy();
         task.remove("Runtime");
-        return JsonValues.toMap(task);
+        return new Serialized(task.toString());
     }
 
     private static @Nullable JsonElement valueAt(JsonObject root, List<String> path) {

@@ -96,7 +96,7 @@ class SpecJsonTest {
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(stored.withSentFields(List.of(absent)).toTree()).doesNotContainKey("UpdateConfig");
+        assertThat(stored.withSentFields(List.of(absent)).toString()).doesNotContain("UpdateConfig");
         assertThat(stored.withSentFields(List.of(absent.toBuilder().setJson(ByteString.copyFromUtf8(json)).build())))
                 .hasToString(stored.toString());
     }

@@ -16,6 +16,14 @@ import org.jspecify.annotations.Nullable;
 public final class JsonTreeWriter {
     private JsonTreeWriter() {}
 
+    /** A part of a tree that is JSON already. It is written as it is, without indentation. */
+    public record Serialized(String json) {
+
+        public static Serialized of(@Nullable Object value) {
+            return new Serialized(compact(value));
+        }
+    }
+
     /** Returns the JSON on a single line. */
     public static String compact(@Nullable Object value) {
         return toJson(value, "");
@@ -43,6 +51,7 @@ public final class JsonTreeWriter {
             case String text -> writer.value(text);
             case Number number -> writer.value(number);
             case Boolean bool -> writer.value(bool.booleanValue());
+            case Serialized(String json) -> writer.jsonValue(json);
             case Duration duration -> writer.value(duration.toNanos());
             case TemplateObject document when document.isAbsent() -> writer.nullValue();
             case TemplateObject document -> write(writer, document.jsonFields());

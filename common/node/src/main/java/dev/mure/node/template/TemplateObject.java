@@ -1,6 +1,7 @@
 package dev.mure.node.template;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,9 @@ public final class TemplateObject {
 
     /** Returns the fields that appear in JSON. */
     public Map<String, @Nullable Object> jsonFields() {
+        if (omitted.isEmpty()) {
+            return Collections.unmodifiableMap(fields);
+        }
         Map<String, @Nullable Object> jsonFields = new LinkedHashMap<>(fields);
         jsonFields.keySet().removeAll(omitted);
         return jsonFields;

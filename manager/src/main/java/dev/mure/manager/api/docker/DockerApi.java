@@ -19,6 +19,7 @@ public final class DockerApi {
     /** The API version advertised to clients. */
     public static final String VERSION = ApiVersions.NEWEST;
 
+    private static final int SPEC_CACHE_HEAP_DIVISOR = 32;
     private static final Pattern VERSIONED = Pattern.compile("/v(\\d{1,4})\\.(\\d{1,4})(/.*)");
     private static final Set<String> RESOURCES = Set.of("_ping", "auth", "build", "commit", "configs", "containers",
             "distribution", "events", "exec", "grpc", "images", "info", "networks", "nodes", "plugins", "secrets",
@@ -46,8 +47,9 @@ public final class DockerApi {
     public DockerApi(RandomGenerator random) {
         this("active/manager");
         RequestIdFactory requestIds = new RequestIdFactory(random);
-        new ServiceEndpoints(requestIds).addTo(router);
-        new TaskEndpoints().addTo(router);
+        RenderedSpecs specs = new RenderedSpecs(Runtime.getRuntime().maxMemory() / SPEC_CACHE_HEAP_DIVISOR);
+        new ServiceEndpoints(requestIds, specs).addTo(router);
+        new TaskEndpoints(specs).addTo(router);
         new NodeEndpoints(requestIds).addTo(router);
         new FileEndpoints(FileKind.FILE_KIND_SECRET, "secrets", requestIds).addTo(router);
         new FileEndpoints(FileKind.FILE_KIND_CONFIG, "configs", requestIds).addTo(router);

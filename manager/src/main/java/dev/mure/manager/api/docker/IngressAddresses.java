@@ -11,6 +11,7 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -57,25 +58,20 @@ record IngressAddresses(SortedMap<String, String> byNode) {
     }
 
     /** Returns the address shown as the virtual IP: the first node's, so that all managers return the same one. */
-    Optional<String> virtualIp(ServiceView service) {
-        return publishesWithoutNetwork(service) ? byNode.values().stream().findFirst() : Optional.empty();
+    Optional<Map<String, String>> virtualIps(ServiceView service) {
+        return publishesWithoutNetwork(service)
+                ? byNode.values().stream().findFirst().map(address -> Map.of(NETWORK, address))
+                : Optional.empty();
     }
 
-    TemplateObject addTo(TemplateObject document, ServiceView service) {
-        virtualIp(service).ifPresent(address -> {
-            // Copy the object, because the original omits this field from its JSON.
-            TemplateObject endpoint = new TemplateObject();
-            document.object("Endpoint").jsonFields().forEach(endpoint::put);
-            endpoint.put("VirtualIPs", List.of(new TemplateObject().put("NetworkID", NETWORK).put("Addr", address)));
-            document.put("Endpoint", endpoint);
-        });
-        return document;
+    /** True if the task gets an address, provided that its service publishes a port. */
+    static boolean mayAddress(Task task) {
+        return !task.getNodeId().isEmpty() && task.getAddressesCount() == 0 && !TaskStates.isTerminal(task);
     }
 
     TemplateObject addTo(TemplateObject document, Task task, ServiceView service) {
         String address = byNode.get(task.getNodeId());
-        if (address == null || !publishesWithoutNetwork(service) || task.getAddressesCount() > 0
-                || TaskStates.isTerminal(task)) {
+        if (address == null || !publishesWithoutNetwork(service) || !mayAddress(task)) {
             return document;
         }
         TemplateObject network = new TemplateObject().put("ID", NETWORK).put("Spec", new TemplateObject()

@@ -72,7 +72,7 @@ final class NetworkEndpoints {
         return all(request).readAll(ListNetworksResponse::getNetworksList);
     }
 
-    private static DockerList<ListNetworksRequest, ListNetworksResponse> all(DockerRequest request) {
+    static DockerList<ListNetworksRequest, ListNetworksResponse> all(DockerRequest request) {
         return request.list(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance());
     }
 

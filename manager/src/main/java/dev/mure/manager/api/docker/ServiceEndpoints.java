@@ -1,11 +1,11 @@
 package dev.mure.manager.api.docker;
 
-import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.RoundTrip;
 import dev.mure.docker.SpecJson;
 import dev.mure.docker.SpecReader;
 import dev.mure.docker.TaggedImage;
+import dev.mure.docker.VirtualIpIndex;
 import dev.mure.docker.text.RandomName;
 import dev.mure.features.Feature;
 import dev.mure.manager.operations.stack.DefaultNetwork;
@@ -17,8 +17,9 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.GetServiceRequest;
+import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.ListServicesRequest;
-import dev.mure.v1.NetworkView;
+import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RollbackServiceRequest;
@@ -26,47 +27,50 @@ import dev.mure.v1.SentSpec;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.UpdateServiceRequest;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The endpoints for {@code docker service}. */
 final class ServiceEndpoints {
 
     private final RequestIdFactory requestIds;
-    private final ResponseCache inspectCache = new ResponseCache();
+    private final ServiceJson json;
+    private final VirtualIpCache virtualIps = new VirtualIpCache();
 
-    ServiceEndpoints(RequestIdFactory requestIds) {
+    ServiceEndpoints(RequestIdFactory requestIds, RenderedSpecs specs) {
+        this.json = new ServiceJson(specs);
         this.requestIds = requestIds;
     }
 
     void addTo(DockerRouter router) {
-        router.add("GET", "services", ServiceEndpoints::list)
+        router.add("GET", "services", this::list)
                 .add("POST", "services/create", this::create)
                 .add("GET", "services/*", this::inspect)
                 .add("POST", "services/*/update", this::update)
                 .add("DELETE", "services/*", this::remove);
     }
 
-    private static DockerResponse list(DockerRequest request) throws DockerApiException {
+    private DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters = request.filters("id", "name", "label", "mode", "runtime");
         return request.list(ControlGrpc.getListServicesMethod(), ListServicesRequest.newBuilder()
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllLabels(filters.labels("label"))
                 .setForDocker(true)
-                .build()).render((page, documents) -> render(request, filters, page.getServicesList(), documents));
+                .build()).render((page, documents) -> render(request, filters, page, documents));
     }
 
-    private static void render(DockerRequest request, ListFilters filters, List<ServiceView> services,
+    private void render(DockerRequest request, ListFilters filters, ListServicesResponse page,
             DockerList.Documents documents) throws DockerApiException {
-        List<NetworkView> networks = networks(request, services);
-        IngressAddresses ingress = IngressAddresses.of(request, services);
-        for (ServiceView service : services) {
-            if (filters.matches("mode", mode(service)::equals) && filters.matches("runtime", "container"::equals)) {
-                TemplateObject document = ingress.addTo(ServiceJson.of(service, networks, false), service);
-                documents.add(request.isTrue("status") ? withStatus(document, service) : document);
+        Addresses addresses = addresses(request, page.getServicesList(), page.getIndex());
+        boolean withStatus = request.isTrue("status");
+        for (ServiceView service : page.getServicesList()) {
+            if (filters.matches("mode", value -> value.equals(mode(service)))
+                    && filters.matches("runtime", "container"::equals)) {
+                TemplateObject document = json.of(service, addresses.of(service), false);
+                documents.add(withStatus ? withStatus(document, service) : document);
             }
         }
     }
@@ -75,12 +79,19 @@ final class ServiceEndpoints {
         return service.getSpec().getModeCase().name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Lists the networks, which hold the services' virtual IPs, unless no service is in a network. */
-    private static List<NetworkView> networks(DockerRequest request, Collection<ServiceView> services)
+    private record Addresses(VirtualIpIndex inNetworks, IngressAddresses ingress) {
+
+        Map<String, String> of(ServiceView service) {
+            return ingress.virtualIps(service).orElseGet(() -> inNetworks.of(service.getId()));
+        }
+    }
+
+    /** @param index that of the state from which the services were read */
+    private Addresses addresses(DockerRequest request, List<ServiceView> services, long index)
             throws DockerApiException {
-        return services.stream().allMatch(service -> service.getSpec().getTask().getNetworksCount() == 0)
-                ? List.of()
-                : NetworkEndpoints.listAll(request);
+        boolean inNetworks = services.stream().anyMatch(service -> service.getSpec().getTask().getNetworksCount() > 0);
+        return new Addresses(inNetworks ? virtualIps.at(index, request) : VirtualIpIndex.NONE,
+                IngressAddresses.of(request, services));
     }
 
     private static TemplateObject withStatus(TemplateObject document, ServiceView service) {
@@ -90,20 +101,16 @@ final class ServiceEndpoints {
                 .put("CompletedTasks", service.getCompletedTasks()));
     }
 
-    private static ServiceView find(DockerRequest request) throws DockerApiException {
+    private static GetServiceResponse find(DockerRequest request) throws DockerApiException {
         return request.call(ControlGrpc.getGetServiceMethod(),
-                GetServiceRequest.newBuilder().setService(request.id()).setForDocker(true).build()).getService();
+                GetServiceRequest.newBuilder().setService(request.id()).setForDocker(true).build());
     }
 
     private DockerResponse inspect(DockerRequest request) throws DockerApiException {
-        ServiceView service = find(request);
-        List<NetworkView> networks = networks(request, List.of(service));
-        IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
-        boolean insertDefaults = request.isTrue("insertDefaults");
-        return inspectCache.get(service.getId() + insertDefaults,
-                List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service),
-                        insertDefaults),
-                () -> DockerResponse.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));
+        GetServiceResponse found = find(request);
+        ServiceView service = found.getService();
+        return DockerResponse.json(json.of(service, addresses(request, List.of(service), found.getIndex()).of(service),
+                request.isTrue("insertDefaults")));
     }
 
     /** Returns the differences between the request body and the spec that is forwarded for it. */
@@ -181,7 +188,7 @@ final class ServiceEndpoints {
             return DockerResponse.json(new TemplateObject().put("Warnings", null));
         }
         SpecReader.Result parsed = SpecReader.readService(request.fields().json());
-        ServiceView service = find(request);
+        ServiceView service = find(request).getService();
         ServiceSpec stored =
                 VolumeElsewhereLabel.unapply(DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec())));
         DefaultNetwork missing = missingNetwork(request, parsed.spec());

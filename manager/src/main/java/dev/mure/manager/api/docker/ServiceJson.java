@@ -1,45 +1,43 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.docker.DockerText;
-import dev.mure.docker.RoundTrip;
+import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.ServiceDocument;
-import dev.mure.docker.SpecJson;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.DockerServiceView;
-import dev.mure.v1.DockerSpec;
-import dev.mure.v1.NetworkView;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceView;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Renders a service as Swarm returns it. The view must have been read with {@code for_docker}. */
 final class ServiceJson {
 
-    private ServiceJson() {}
+    private final RenderedSpecs specs;
 
-    static TemplateObject of(ServiceView service, List<NetworkView> networks, boolean insertDefaults) {
+    ServiceJson(RenderedSpecs specs) {
+        this.specs = specs;
+    }
+
+    /** @param virtualIps the service's addresses, keyed by network id */
+    TemplateObject of(ServiceView service, Map<String, String> virtualIps, boolean insertDefaults) {
         int slots = service.getDesiredTasks();
-        ServiceView.Builder shown = service.toBuilder().setSpec(RoundTrip.toDocker(service.getSpec(), slots));
+        ServiceView.Builder shown = service.toBuilder();
         updateStatus(service).ifPresentOrElse(shown::setRollout, shown::clearRollout);
-        TemplateObject document = ServiceDocument.of(shown.build(), networks);
         DockerServiceView docker = service.getDocker();
-        SpecJson spec = spec(docker.getCurrent(), slots, insertDefaults);
-        Map<String, @Nullable Object> tree = spec.toTree();
-        document.put("Spec", tree);
+        RenderedSpecs.Rendered current = specs.ofService(docker.getCurrent(), slots, insertDefaults);
+        TemplateObject endpoint = new TemplateObject();
+        // Swarm fills in the endpoint's spec only when it allocates a port or an address.
+        current.published().ifPresentOrElse(
+                published -> endpoint.put("Spec", published.endpointSpec()).put("Ports", published.ports()),
+                () -> endpoint.put("Spec",
+                        virtualIps.isEmpty() ? Map.of() : Map.of("Mode", EndpointDocument.mode(service.getSpec()))));
+        TemplateObject document =
+                ServiceDocument.of(shown.build(), current.spec(),
+                        EndpointDocument.withVirtualIps(endpoint, virtualIps));
         if (docker.hasPrevious()) {
-            document.put("PreviousSpec", spec(docker.getPrevious(), slots, false).toTree());
-        }
-        TemplateObject endpoint = document.object("Endpoint");
-        if (endpoint.jsonFields().size() == 1) {
-            // Swarm fills in the endpoint's spec only when it allocates a port or an address.
-            endpoint.put("Spec", Map.of());
-        } else if (endpoint.jsonFields().containsKey("Ports")) {
-            endpoint.put("Spec", tree.get("EndpointSpec"))
-                    .put("Ports", spec.publishedPorts(service.getSpec().getEndpoint().getPortsList()));
+            document.put("PreviousSpec", specs.ofService(docker.getPrevious(), slots, false).spec());
         }
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
             long run = service.getJobRun() == 0 ? service.getRevision() : service.getJobRun();
@@ -48,12 +46,6 @@ final class ServiceJson {
                     .put("LastExecution", DockerText.of(service.getMeta().getUpdatedAt())));
         }
         return document;
-    }
-
-    private static SpecJson spec(DockerSpec spec, int slots, boolean insertDefaults) {
-        SpecJson complete = SpecJson.of(spec.getSpec(), slots);
-        SpecJson sent = complete.withSentFields(spec.getSentFieldsList(), spec.getImageDigest());
-        return insertDefaults ? sent.withDefaultsOf(complete) : sent;
     }
 
     /**

@@ -1,11 +1,10 @@
 package dev.mure.manager.api.docker;
 
-import com.google.common.collect.Iterables;
-import com.google.common.collect.Sets;
+import com.google.common.collect.Lists;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.SpecDocument;
-import dev.mure.docker.SpecJson;
 import dev.mure.node.RandomId;
+import dev.mure.node.template.JsonTreeWriter.Serialized;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.SpecLimits;
 import dev.mure.v1.Consistency;
@@ -14,10 +13,10 @@ import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.PortConfig;
-import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -30,8 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * The task endpoints, used by {@code docker service ps}, {@code docker node ps} and clients that wait for a service.
@@ -39,9 +37,14 @@ import org.jspecify.annotations.Nullable;
 final class TaskEndpoints {
 
     private final LongPoll longPoll = new LongPoll();
+    private final RenderedSpecs specs;
+
+    TaskEndpoints(RenderedSpecs specs) {
+        this.specs = specs;
+    }
 
     void addTo(DockerRouter router) {
-        router.add("GET", "tasks", this::list).add("GET", "tasks/*", TaskEndpoints::inspect);
+        router.add("GET", "tasks", this::list).add("GET", "tasks/*", this::inspect);
     }
 
     private DockerResponse list(DockerRequest request) throws DockerApiException {
@@ -67,7 +70,7 @@ final class TaskEndpoints {
         return response;
     }
 
-    private static DockerResponse.Document list(DockerRequest request, ListFilters filters, Consistency consistency)
+    private DockerResponse.Document list(DockerRequest request, ListFilters filters, Consistency consistency)
             throws DockerApiException {
         ListTasksRequest.Builder requested = ListTasksRequest.newBuilder()
                 .setConsistency(consistency)
@@ -78,14 +81,13 @@ final class TaskEndpoints {
                 .setWithSpec(true)
                 .setForDocker(true);
         filters.of("desired-state").forEach(state -> requested.addAllDesiredStates(parseStates(state)));
-        DockerList.Renderer<ListTasksResponse> renderer = (page, documents) -> {
-            TaskServices services = TaskServices.of(request, page.getTasksList(), consistency);
-            render(request, services, page.getTasksList().stream()
-                    .filter(task -> filters.matches("service", value -> belongsTo(task, value))
-                            && filters.matches("runtime", "container"::equals)
-                            && filters.matches("_up-to-date", value -> value.equals("true") == task.getUpToDate()))
-                    .toList(), documents::add);
-        };
+        DockerList.Renderer<ListTasksResponse> renderer = (page, documents) -> render(request, consistency,
+                page.getTasksList().stream()
+                        .filter(task -> filters.matches("service", value -> belongsTo(task, value))
+                                && filters.matches("runtime", "container"::equals)
+                                && filters.matches("_up-to-date", value -> value.equals("true") == task.getUpToDate()))
+                        .toList(),
+                documents::add);
         // If all services are given by id, list only their tasks. A removed service can still have tasks but is not
         // found itself, so that case falls back to the unfiltered list.
         List<String> services = filters.of("service");
@@ -128,70 +130,52 @@ final class TaskEndpoints {
         return found.getFirst();
     }
 
-    private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
-        List<TaskView> found = List.of(find(request));
+    private DockerResponse inspect(DockerRequest request) throws DockerApiException {
         List<Object> documents = new ArrayList<>();
-        render(request, TaskServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found, documents::add);
+        render(request, Consistency.CONSISTENCY_LINEARIZABLE, List.of(find(request)), documents::add);
         return DockerResponse.json(documents.getFirst());
     }
 
-    private static void render(DockerRequest request, TaskServices services, List<TaskView> tasks,
+    private void render(DockerRequest request, Consistency consistency, List<TaskView> tasks,
             Consumer<Object> documents) throws DockerApiException {
-        List<NetworkView> networks = tasks.stream().allMatch(task -> task.getTask().getAddressesCount() == 0)
-                ? List.of()
-                : NetworkEndpoints.listAll(request);
-        IngressAddresses ingress =
-                IngressAddresses.of(request, tasks.stream().flatMap(task -> services.find(task).stream()).toList());
+        Attachments attachments =
+                new Attachments(tasks.stream().allMatch(task -> task.getTask().getAddressesCount() == 0)
+                        ? List.of()
+                        : NetworkEndpoints.listAll(request));
+        Map<String, ServiceView> services = servicesById(request, consistency,
+                tasks.stream().map(TaskView::getTask).filter(IngressAddresses::mayAddress));
+        IngressAddresses ingress = IngressAddresses.of(request, services.values());
         // Thousands of tasks may share a revision.
-        Map<RevisionId, Map<String, @Nullable Object>> specs = new HashMap<>();
-        for (TaskView task : tasks) {
-            Map<String, @Nullable Object> spec = specs.computeIfAbsent(
-                    new RevisionId(task.getTask().getServiceId(), task.getTask().getRevision()), _ -> sentSpec(task));
-            TemplateObject document = document(task, spec, services.isJob(task), networks);
-            documents.accept(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
-                    .orElse(document));
+        Map<RevisionId, Serialized> revisions = new HashMap<>();
+        for (TaskView view : tasks) {
+            Task task = view.getTask();
+            TemplateObject document = document(view, revisions.computeIfAbsent(
+                    new RevisionId(task.getServiceId(), task.getRevision()), _ -> specs.ofTask(view)), attachments);
+            ServiceView service = services.get(task.getServiceId());
+            documents.accept(service == null ? document : ingress.addTo(document, task, service));
         }
     }
 
     private record RevisionId(String serviceId, long number) {}
 
-    private static Map<String, @Nullable Object> sentSpec(TaskView task) {
-        return SpecJson.of(ServiceSpec.newBuilder().setTask(task.getSpec()).build(), 0)
-                .withSentFields(task.getSentFieldsList(), task.getImageDigest())
-                .toTaskTree();
+    /** Reads the services of some tasks. Removed services are absent. */
+    private static Map<String, ServiceView> servicesById(DockerRequest request, Consistency consistency,
+            Stream<Task> tasks) throws DockerApiException {
+        // An empty id, that of a task without a service, would match all services.
+        List<String> ids = tasks.map(Task::getServiceId).filter(id -> !id.isEmpty()).distinct().toList();
+        Map<String, ServiceView> byId = new HashMap<>();
+        for (List<String> some : Lists.partition(ids, SpecLimits.ELEMENTS)) {
+            request.list(ControlGrpc.getListServicesMethod(),
+                    ListServicesRequest.newBuilder().setConsistency(consistency).addAllIds(some).build())
+                    .readAll(ListServicesResponse::getServicesList)
+                    .forEach(service -> byId.put(service.getId(), service));
+        }
+        return byId;
     }
 
-    /** The services of a set of tasks, by id. Removed services are absent. */
-    private record TaskServices(Map<String, ServiceView> byId) {
-
-        static TaskServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
-                throws DockerApiException {
-            Set<String> ids = tasks.stream().map(task -> task.getTask().getServiceId()).collect(Collectors.toSet());
-            Map<String, ServiceView> byId = new HashMap<>();
-            // An empty id, that of a task without a service, would match all services.
-            for (List<String> some : Iterables.partition(Sets.filter(ids, id -> !id.isEmpty()), SpecLimits.ELEMENTS)) {
-                request.list(ControlGrpc.getListServicesMethod(),
-                        ListServicesRequest.newBuilder().setConsistency(consistency).addAllIds(some).build())
-                        .readAll(ListServicesResponse::getServicesList)
-                        .forEach(service -> byId.put(service.getId(), service));
-            }
-            return new TaskServices(byId);
-        }
-
-        boolean isJob(TaskView task) {
-            return find(task).map(ServiceView::getSpec)
-                    .filter(spec -> spec.hasReplicatedJob() || spec.hasGlobalJob())
-                    .isPresent();
-        }
-
-        private Optional<ServiceView> find(TaskView task) {
-            return Optional.ofNullable(byId.get(task.getTask().getServiceId()));
-        }
-    }
-
-    private static TemplateObject document(TaskView view, Map<String, @Nullable Object> spec, boolean job,
-            List<NetworkView> networks) {
+    private static TemplateObject document(TaskView view, Serialized spec, Attachments attachments) {
         Task task = view.getTask();
+        boolean job = view.getJobRun() != 0;
         TemplateObject document = new TemplateObject()
                 .put("ID", task.getId())
                 .put("Version", new TemplateObject().put("Index", task.getMeta().getVersion()))
@@ -212,14 +196,12 @@ final class TaskEndpoints {
         }
         document.put("Status", status(view)).put("DesiredState", desiredState(task, job));
         if (job) {
-            long run = view.getJobRun() == 0 ? task.getRevision() : view.getJobRun();
-            document.put("JobIteration", new TemplateObject().put("Index", run));
+            document.put("JobIteration", new TemplateObject().put("Index", view.getJobRun()));
         }
         if (task.getAddressesCount() > 0) {
             document.put("NetworksAttachments", task.getAddressesList()
                     .stream()
-                    .flatMap(address -> attachment(address, networks).stream())
-                    .map(Object.class::cast)
+                    .flatMap(address -> attachments.of(address).stream())
                     .toList());
         }
         return document.put("Volumes", null);
@@ -257,16 +239,24 @@ final class TaskEndpoints {
                 ports.isEmpty() ? new TemplateObject() : new TemplateObject().put("Ports", ports));
     }
 
-    private static Optional<TemplateObject> attachment(NetworkAddress address, List<NetworkView> networks) {
-        return networks.stream()
-                .map(NetworkView::getNetwork)
-                .filter(network -> network.getId().equals(address.getNetworkId()))
-                .findFirst()
-                .map(network -> {
-                    String subnet = network.getNetwork().getSubnet();
-                    return new TemplateObject()
-                            .put("Network", NetworkEndpoints.attachmentDocument(network))
-                            .put("Addresses", List.of(address.getAddress() + subnet.substring(subnet.indexOf('/'))));
-                });
+    /** Renders the network attachments of tasks, and each network in them only once. */
+    private static final class Attachments {
+
+        private final Map<String, NamedObject> networks = new HashMap<>();
+        private final Map<String, Serialized> rendered = new HashMap<>();
+
+        Attachments(List<NetworkView> views) {
+            views.forEach(view -> networks.put(view.getNetwork().getId(), view.getNetwork()));
+        }
+
+        Optional<TemplateObject> of(NetworkAddress address) {
+            return Optional.ofNullable(networks.get(address.getNetworkId())).map(network -> {
+                String subnet = network.getNetwork().getSubnet();
+                return new TemplateObject()
+                        .put("Network", rendered.computeIfAbsent(network.getId(),
+                                _ -> Serialized.of(NetworkEndpoints.attachmentDocument(network))))
+                        .put("Addresses", List.of(address.getAddress() + subnet.substring(subnet.indexOf('/'))));
+            });
+        }
     }
 }

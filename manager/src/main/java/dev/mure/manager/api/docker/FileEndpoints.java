@@ -5,6 +5,7 @@ import dev.mure.docker.FileDocument;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.node.template.TemplateObject;
+import dev.mure.spec.SpecLimits;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateFileRequest;
@@ -14,7 +15,8 @@ import dev.mure.v1.ListFilesRequest;
 import dev.mure.v1.RemoveFileRequest;
 import dev.mure.v1.UpdateFileRequest;
 import java.util.Base64;
-import java.util.Optional;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The endpoints for {@code docker secret} or {@code docker config}. */
@@ -47,27 +49,43 @@ final class FileEndpoints {
         boolean withData = filters.values().isEmpty() || kind == FileKind.FILE_KIND_SECRET;
         return request.list(ControlGrpc.getListFilesMethod(),
                 ListFilesRequest.newBuilder().setKind(kind).setWithData(withData).build()).render((page, documents) -> {
-                    for (FileView file : page.getFilesList()) {
-                        if (matchesIdOrName(file, filters) && filters.matchesLabels("label", file.getLabelsList())) {
-                            (withData ? Optional.of(file) : readAgainWithData(request, file))
-                                    .ifPresent(found -> documents.add(FileDocument.of(found, kind)));
-                        }
+                    List<FileView> matches = page.getFilesList().stream().filter(file -> matchesIdOrName(file, filters)
+                            && filters.matchesLabels("label", file.getLabelsList())).toList();
+                    Consumer<FileView> add = file -> documents.add(FileDocument.of(file, kind));
+                    if (withData) {
+                        matches.forEach(add);
+                    } else {
+                        readAgainWithData(request, matches.stream().map(FileView::getId).toList(), add);
                     }
                 });
     }
 
-    /** Returns empty if the file has been removed since it was listed. */
-    private Optional<FileView> readAgainWithData(DockerRequest request, FileView file) throws DockerApiException {
-        try {
-            // A stale read is enough: the local state is at least as new as the list.
-            return Optional.of(request.call(ControlGrpc.getListFilesMethod(), ListFilesRequest.newBuilder()
-                    .setKind(kind).addFiles(file.getId()).setWithData(true)
-                    .setConsistency(Consistency.CONSISTENCY_STALE).build()).getFiles(0));
-        } catch (DockerApiException e) {
-            if (e.status() != 404) {
-                throw e;
+    /**
+     * Reads files in as few calls as their sizes allow. Skips those that have been removed since they were listed.
+     *
+     * @param ids in the order of the list, so that each response holds the first ones of its request
+     */
+    private void readAgainWithData(DockerRequest request, List<String> ids, Consumer<FileView> files)
+            throws DockerApiException {
+        int batchSize = SpecLimits.ELEMENTS;
+        int next = 0;
+        while (next < ids.size()) {
+            List<String> batch = ids.subList(next, Math.min(next + batchSize, ids.size()));
+            try {
+                // A stale read is enough: the local state is at least as new as the list.
+                List<FileView> page = request.call(ControlGrpc.getListFilesMethod(), ListFilesRequest.newBuilder()
+                        .setKind(kind).addAllFiles(batch).setWithData(true).setPageSize(batch.size())
+                        .setConsistency(Consistency.CONSISTENCY_STALE).build()).getFilesList();
+                page.forEach(files);
+                next += page.size();
+            } catch (DockerApiException e) {
+                if (e.status() != 404) {
+                    throw e;
+                }
+                // One removed file fails a whole batch, so read the others one by one.
+                next += batch.size() == 1 ? 1 : 0;
+                batchSize = 1;
             }
-            return Optional.empty();
         }
     }
 

@@ -16,6 +16,10 @@ import dev.mure.trust.NodeTls;
 import dev.mure.trust.OperatorRole;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,9 +32,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -57,6 +63,8 @@ abstract class HttpServerFixture {
     private InProcessChannel inProcessChannel;
     HttpApiServer server;
     Optional<String> notReadyReason = Optional.empty();
+    /** Runs before each call of the Control API, with the name of its method. */
+    volatile Consumer<String> beforeCall = _ -> {};
     private final HttpTimeouts timeouts;
     final CountDownLatch requestArrived = new CountDownLatch(1);
 
@@ -74,7 +82,7 @@ abstract class HttpServerFixture {
         manager.initialise();
         AccessControl access = new AccessControl(manager.state, InstantSource.system(), System::nanoTime);
         inProcessChannel = new InProcessChannel(List.of(ServerInterceptors.interceptForward(manager.services.getFirst(),
-                AccessControl.callerFromHeader(), access.revocation())));
+                AccessControl.callerFromHeader(), access.revocation(), new CallObserver())));
         HttpAuthentication authentication = new HttpAuthentication(access);
         server = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
                 Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
@@ -105,6 +113,15 @@ abstract class HttpServerFixture {
                 return true;
             }
             return false;
+        }
+    }
+
+    private final class CallObserver implements ServerInterceptor {
+        @Override
+        public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+                ServerCallHandler<Q, R> next) {
+            beforeCall.accept(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
+            return next.startCall(call, headers);
         }
     }
 

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +48,8 @@ final class BackupJob {
         // The first copy comes before the command, so that a dump is not much older than its snapshot.
         Mirror mirror = store.mirror(volume);
         if (mirror.mark().isEmpty() || order.hasGroup()) {
-            store.inTurn(this::catchUpMakingRoom);
+            // More passes follow the command, but those of a group hold no turn.
+            store.inTurn(() -> catchUpMakingRoom(order.hasGroup() ? FEW_BYTES : Long.MAX_VALUE));
         }
         VolumeFrame before = reader.runBefore();
         beforeError = before.getBeforeError();
@@ -69,7 +71,7 @@ final class BackupJob {
 
     /** Brings the mirror to the state of one moment, and describes its snapshot. */
     private VolumeSnapshot copyOneMoment(Mirror mirror, VolumeFrame before) throws IOException, InterruptedException {
-        catchUpMakingRoom();
+        catchUpMakingRoom(FEW_BYTES);
         // Without its command, a backup is consistent only if the tasks stay stopped.
         VolumeReader.Pass last =
                 reader.pass(before.hasFinished() ? VolumePassRequest.Kind.PAUSED : VolumePassRequest.Kind.STOPPED);
@@ -94,9 +96,9 @@ final class BackupJob {
         }
     }
 
-    private void catchUpMakingRoom() throws IOException, InterruptedException {
+    private void catchUpMakingRoom(long fewBytes) throws IOException, InterruptedException {
         try {
-            catchUp();
+            catchUp(fewBytes);
         } catch (VolumeException e) {
             Optional<BackupRepository> local =
                     order.getRepositoriesList().stream().filter(repository -> repository.getS3().isEmpty()).findAny();
@@ -104,17 +106,17 @@ final class BackupJob {
                     || !makeRoom(store.restic(volume, local.get()))) {
                 throw e;
             }
-            catchUp();
+            catchUp(fewBytes);
         }
     }
 
-    /** Runs live passes. One may fail because a file shrinks while it is read. */
-    private void catchUp() throws IOException, InterruptedException {
+    /** Runs live passes until one copies few bytes. One may fail because a file shrinks while it is read. */
+    private void catchUp(long fewBytes) throws IOException, InterruptedException {
         long previous = Long.MAX_VALUE;
         for (int pass = 1; pass <= MAX_LIVE_PASSES; pass++) {
             try {
                 long changed = reader.pass(VolumePassRequest.Kind.LIVE).changedBytes();
-                if (changed <= FEW_BYTES || changed > previous / 2) {
+                if (changed <= fewBytes || changed > previous / 2) {
                     return;
                 }
                 previous = changed;
@@ -133,14 +135,19 @@ final class BackupJob {
             Restic restic = new Restic(store.restic(volume, repository).catalog().current());
             outcome.setRepositoryNumber(restic.number());
             String id = saveMakingRoom(restic, mirror, snapshot);
-            List<VolumeSnapshot> series = listSeries(restic);
+            // Neither takes a lock, and both spend most of their time on deriving the key.
+            Future<List<VolumeSnapshot>> listing = ToolProcess.background(() -> listSeries(restic));
+            Optional<IOException> failedCheck = check(restic);
+            List<VolumeSnapshot> series = ToolProcess.await(listing, ToolProcess.Check.NONE);
             VolumeSnapshot saved = restic.find(series, id);
             outcome.setSnapshot(saved);
             int index = series.indexOf(saved);
             if (index > 0 && Retention.hasShrunk(series.get(index - 1), saved)) {
                 outcome.setShrunkFrom(series.get(index - 1));
             }
-            restic.checks().checkDueParts();
+            if (failedCheck.isPresent()) {
+                throw failedCheck.get();
+            }
             outcome.setChecked(true);
             // A wrong clock may have dated other snapshots later than this one.
             List<VolumeSnapshot> expired = expired(series).stream().filter(other -> !other.equals(saved)).toList();
@@ -151,6 +158,15 @@ final class BackupJob {
             recordFailure(outcome, VolumeException.of(e));
         }
         return outcome;
+    }
+
+    private static Optional<IOException> check(Restic restic) throws InterruptedException {
+        try {
+            restic.checks().checkDueParts();
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(e);
+        }
     }
 
     private void recordFailure(SnapshotResult.Builder outcome, VolumeException failure) {

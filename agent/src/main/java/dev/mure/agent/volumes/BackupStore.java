@@ -142,7 +142,8 @@ final class BackupStore {
     void extract(ExtractOrder order, Mirror mirror, Consumer<TransferProgress> progress)
             throws IOException, InterruptedException {
         Restic restic = restic(order.getVolume(), order.getRepository());
-        VolumeSnapshot snapshot = restic.find(order.getSnapshotId());
+        Restic.Extraction extraction = restic.planExtraction(order.getSnapshotId());
+        VolumeSnapshot snapshot = extraction.snapshot();
         Path target = mirror.data().resolveSibling("extracted");
         mirror.setCompletedBy("");
         Mirror.deleteTree(target);
@@ -150,7 +151,7 @@ final class BackupStore {
         Files.createDirectory(mirror.data());
         Files.createDirectory(target);
         long freeBefore = settings.freeSpace().applyAsLong(target);
-        restic.restore(snapshot, target, () -> {
+        restic.restore(extraction, target, () -> {
             settings.requireSpace(target, 0);
             // An estimate, because restic 0.14 reports no progress.
             long used = freeBefore - settings.freeSpace().applyAsLong(target);

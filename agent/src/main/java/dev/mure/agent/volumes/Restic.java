@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -31,6 +32,8 @@ final class Restic {
 
     private final ResticRunner runner;
     private final ResticChecks checks;
+
+    record Extraction(VolumeSnapshot snapshot, List<String> options, long neededBytes) {}
 
     Restic(ResticRunner runner) {
         this.runner = runner;
@@ -86,6 +89,11 @@ final class Restic {
 
     /** Creates the repository if it is new, and removes stale locks. Those that stay hinder only the pruning. */
     private void prepare() throws IOException, InterruptedException {
+        // Each run of restic takes half a second to derive its key.
+        if (runner.isLocal() && Files.exists(Path.of(runner.location, "config"))
+                && Mirror.isEmpty(Path.of(runner.location, "locks"))) {
+            return;
+        }
         ResticResult unlocked = runner.unlock();
         if (!unlocked.lacksRepository()) {
             if (unlocked.remainingLock().isEmpty()) {
@@ -121,7 +129,7 @@ final class Restic {
         checks.require(result);
     }
 
-    VolumeSnapshot find(String id) throws IOException, InterruptedException {
+    private VolumeSnapshot find(String id) throws IOException, InterruptedException {
         try {
             ResticCatalog.Listing listing = catalog().listing();
             if (listing.failure().isPresent()
@@ -147,24 +155,44 @@ final class Restic {
         return found.getFirst();
     }
 
-    /** Extracts a snapshot as {@link #DATA} into an existing directory. */
-    void restore(VolumeSnapshot snapshot, Path target, ToolProcess.Check check)
-            throws IOException, InterruptedException {
+    /** Finds a snapshot, and what this version of restic needs to extract it. */
+    Extraction planExtraction(String id) throws IOException, InterruptedException {
         StringBuilder help = new StringBuilder();
         checks.require(runner.run(runner.directory, List.of("help", "restore"),
                 output -> ToolProcess.readLines(output, help::append),
                 ToolProcess.Check.NONE, Optional.of(runner.settings.repositoryTimeout())));
-        List<String> arguments =
-                new ArrayList<>(List.of("restore", "--no-lock", "--quiet", "--target=" + target, snapshot.getId()));
+        List<String> options = new ArrayList<>();
         if (help.toString().contains("--exclude-xattr")) {
             // Restic removes the attributes that a snapshot lacks, and SELinux denies that for its label.
-            arguments.add("--exclude-xattr=security.selinux");
+            options.add("--exclude-xattr=security.selinux");
         }
-        boolean sparse = help.toString().contains("--sparse");
-        if (sparse) {
-            arguments.add("--sparse");
+        if (help.toString().contains("--sparse")) {
+            options.add("--sparse");
+            VolumeSnapshot snapshot = find(id);
+            return new Extraction(snapshot, options, snapshot.getSizeBytes());
         }
-        runner.settings.requireSpace(target, sparse ? snapshot.getSizeBytes() : sizeWithHoles(snapshot));
+        StringBuilder sizeWithHoles = new StringBuilder("0");
+        Future<ResticResult> stats = ToolProcess.background(
+                () -> runner.run(runner.directory, List.of("stats", "--json", "--no-lock", "--", id),
+                        capture(TOTAL_SIZE, sizeWithHoles), ToolProcess.Check.NONE, Optional.empty()));
+        try {
+            VolumeSnapshot snapshot = find(id);
+            checks.require(ToolProcess.await(stats, ToolProcess.Check.NONE));
+            return new Extraction(snapshot, options,
+                    Math.max(snapshot.getSizeBytes(), Long.parseLong(sizeWithHoles.toString())));
+        } finally {
+            stats.cancel(true);
+        }
+    }
+
+    /** Extracts a snapshot as {@link #DATA} into an existing directory. */
+    void restore(Extraction extraction, Path target, ToolProcess.Check check)
+            throws IOException, InterruptedException {
+        VolumeSnapshot snapshot = extraction.snapshot();
+        List<String> arguments =
+                new ArrayList<>(List.of("restore", "--no-lock", "--quiet", "--target=" + target, snapshot.getId()));
+        arguments.addAll(extraction.options());
+        runner.settings.requireSpace(target, extraction.neededBytes());
         ResticResult result = runner.run(target, arguments, OutputReader.DISCARD, check, Optional.empty());
         check.run();
         if (result.hasFailed() && result.mentions("^ignoring error.*ciphertext verification failed$")) {
@@ -175,13 +203,6 @@ final class Restic {
         if (!Files.isDirectory(target.resolve(DATA), LinkOption.NOFOLLOW_LINKS)) {
             throw VolumeException.permanent("snapshot " + snapshot.getId() + " has no directory /" + DATA);
         }
-    }
-
-    private long sizeWithHoles(VolumeSnapshot snapshot) throws IOException, InterruptedException {
-        StringBuilder size = new StringBuilder("0");
-        checks.require(runner.run(runner.directory, List.of("stats", "--json", "--no-lock", snapshot.getId()),
-                capture(TOTAL_SIZE, size), ToolProcess.Check.NONE, Optional.empty()));
-        return Math.max(snapshot.getSizeBytes(), Long.parseLong(size.toString()));
     }
 
     private static OutputReader capture(Pattern pattern, StringBuilder group) {

@@ -108,13 +108,12 @@ final class VolumeReader {
             channel.send(VolumeFrame.newBuilder().setPass(VolumePassRequest.newBuilder().setKind(kind).setMark(mark)));
             VolumePassStarted started = channel.receive(VolumeFrame.KindCase.STARTED).getStarted();
             mirror.setCompletedBy("");
-            if (started.getSizeBytes() > 0) {
-                long missing =
-                        started.getSizeBytes() - TreeSize.of(mirror.data(), channel::requireOpen).getSizeBytes();
-                requireSpace(missing);
-                expectedBytes = first ? missing : 0;
+            // The mirror's size matters only if the disk could not take the whole volume again.
+            if (started.getSizeBytes() >= settings.spaceBeyond(mirror.data(), reserve)) {
+                requireSpace(started.getSizeBytes() - TreeSize.of(mirror.data(), channel::requireOpen).getSizeBytes());
             }
             if (first) {
+                expectedBytes = started.getSizeBytes();
                 mirror.setMark(started.getMark()); // Lets another pass continue an interrupted first copy.
             }
             boolean listComplete = updateChangedFiles(channel, started.getChanging());

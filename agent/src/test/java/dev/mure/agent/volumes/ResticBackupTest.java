@@ -92,6 +92,44 @@ class ResticBackupTest extends ResticTestBase {
         assertThat(target.mirror().resolve("file")).hasContent("one");
     }
 
+    @Test
+    void aLocalRepositoryIsUnlockedOnlyIfItHasALock() throws Exception {
+        wrap("restic", "echo \"$2\" >> " + directory + "/commands");
+        AgentNode only = node("only");
+        only.fill("echo one > file");
+        Path repository = directory.resolve("only/volumes/cluster/db/repository");
+        snapshot(only.succeed(backup(only, LOCAL), serve(only)));
+        sh(directory, "rm commands");
+
+        snapshot(only.succeed(backup(only, LOCAL), serve(only)));
+        assertThat(Files.readAllLines(directory.resolve("commands")))
+                .containsExactlyInAnyOrder("backup", "snapshots", "check");
+
+        holdLock(repository).destroyForcibly().waitFor();
+        VolumeOrder.Builder withoutPruning = backup(only, LOCAL).toBuilder();
+        withoutPruning.getBackupBuilder().getKeepBuilder().setLast(3);
+        snapshot(only.succeed(withoutPruning.build(), serve(only)));
+        assertThat(repository.resolve("locks")).isEmptyDirectory();
+    }
+
+    /** Each end of the FIFO waits for the other. The wrapper models restic 0.14, which restores no holes. */
+    @Test
+    void aListingRunsBesideTheCheckOfABackupAndBesideTheMeasuringOfARestore() throws Exception {
+        sh(directory, "mkfifo gate");
+        wrap("restic", """
+                case $2 in
+                snapshots) : > %1$s/gate ;;
+                check|stats) : < %1$s/gate ;;
+                help) exit ;;
+                esac""".formatted(directory));
+        AgentNode only = node("only");
+        only.fill("echo one > file");
+
+        only.succeed(extract(LOCAL, snapshot(only.succeed(backup(only, LOCAL), serve(only))).getId()));
+
+        assertThat(only.mirror().resolve("file")).hasContent("one");
+    }
+
     /** Models restic 0.18 on a host with SELinux. */
     @Test
     void aRestoreLeavesSelinuxLabelsAlone() throws Exception {

@@ -332,6 +332,30 @@ class VolumeCopyTest extends VolumeTestBase {
     }
 
     @Test
+    void aLaterPassNeedsSpaceOnlyForWhatTheMirrorLacks() throws Exception {
+        Path data = source.fill("head -c 3000000 /dev/urandom > file");
+        target.succeed(pull(source, false));
+        target.freeSpace = _ -> 2 << 20;
+        target.succeed(pull(source, false));
+
+        sh(data, "cp file other");
+
+        assertThat(target.execute(pull(source, false)).getError()).contains("3 MiB are needed");
+    }
+
+    @Test
+    void aFirstBackupHasOneLivePassBeforeItsCommandAndOneAfterIt() throws Exception {
+        require(InstalledTool.restic(searchPath).problem());
+        awaitOlderThanAnyMark(source.fill("head -c 20M /dev/zero > file").resolve("file"));
+        wrapRsync("case \"$*\" in *--ignore-existing*) echo live;; *--delete*) echo last;; esac >> " + directory
+                + "/passes");
+
+        target.succeed(backup(source));
+
+        assertThat(Files.readAllLines(directory.resolve("passes"))).containsExactly("live", "live", "last");
+    }
+
+    @Test
     void stopsAtTheReserveAndContinuesLater() throws Exception {
         Path data = source.fill("head -c 30000000 /dev/urandom > file; echo one > a");
         wrapRsync("case \"$*\" in --server*|--version) ;; *) test -e " + directory

@@ -80,6 +80,8 @@ final class VolumeOperations {
                 .with("RESTORED", a1.volumePath(name + "-restored").toString())
                 .with("MOVED", a2.volumePath(name + "-moved").toString())
                 .with("MIRROR", cluster.directory() + "/a2/agent/volumes/*/" + name + "/mirror/data")
+                .with("EXTRACTED", a2.volumePath("mure-mirror-*").toString())
+                .with("REPLACED", a1.volumePath(name + "-before-*").toString())
                 .with("TARGET", a2.volumePath(name).toString());
         mure = new Meter(shell, Map.of("manager", cluster.awaitLeader().process().pid(), "agent_a1",
                 cluster.agent("a1").pid(), "agent_a2", cluster.agent("a2").pid(), "engine_a1", a1.pid(), "engine_a2",
@@ -127,6 +129,9 @@ final class VolumeOperations {
         report.add("second_backup_" + name, contest("back_up", "$WORK/mirror", backUp, "$MIRROR"));
         report.add("restore_" + name, contest("restore", "$RESTORED", "mure volume restore $NAME", "$DATA"));
         report.add("move_" + name, contest("move", "$MOVED", "mure volume move $NAME a2", "$TARGET"));
+        // Deleting one file after another takes longer than copying them.
+        var _ = type("find $DATA $MIRROR $REPLACED $TARGET $WORK/mirror $WORK/extracted $RESTORED $MOVED"
+                + " -mindepth 1 -maxdepth 1 | xargs -n 1 -P 32 rm -r");
     }
 
     /** Overwrites the beginning of a file. Half of each block is random, so that it compresses like ordinary data. */
@@ -150,7 +155,8 @@ final class VolumeOperations {
 
     /** The result is a checksum of the copy's names, contents, owners, modes and times. */
     private Cost run(Meter meter, String line, String copy) throws IOException {
-        var _ = type("sync -f $WORK");
+        // Mure deletes the extracted snapshot after the restore has returned.
+        var _ = type("while [ -e $EXTRACTED ]; do sleep 0.1; done; sync -f $WORK");
         return meter.run(line).withResult(type("cd " + copy + " && ls d0/f0 && tar -c --sort=name * | cksum"));
     }
 

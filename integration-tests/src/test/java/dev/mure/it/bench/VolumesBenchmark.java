@@ -145,23 +145,6 @@ final class VolumesBenchmark implements Benchmark {
         }
         pauses.describe(json, prefix + "pause_");
         durations.describe(json, prefix + "backup_");
-        measureChecks(setup, rounds, json, prefix);
-    }
-
-    /** Times the checks that follow a backup, on a repository like its own. */
-    private static void measureChecks(Setup setup, int rounds, JsonObject json, String prefix) {
-        Path work = setup.cluster.directory();
-        String restic = "RESTIC_PASSWORD=benchmark restic --no-cache --quiet --repo " + work.resolve("by-hand") + " ";
-        setup.type(restic + "init && " + restic + "backup " + work.resolve(setup.otherNode())
-                + "/agent/volumes/*/" + VOLUME + "/mirror/data");
-        Measurements structure = new Measurements();
-        Measurements part = new Measurements();
-        for (int round = 1; round <= rounds; round++) {
-            structure.add(setup.time(restic + "check --no-lock"));
-            part.add(setup.time(restic + "check --no-lock --read-data-subset=" + round + "/30"));
-        }
-        structure.describe(json, prefix + "check_");
-        part.describe(json, prefix + "check_with_part_");
         json.addProperty(prefix + "verify_s", setup.time("mure volume verify " + VOLUME).toMillis() / 1000.0);
     }
 

@@ -53,11 +53,11 @@ public final class LogSearch implements LogSink {
 
     static void ofWholeLog(Source source, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        source.read(unlimited(part), new LogSearch(part.getRange(), sink, countBeforeTail(source, part, sink)));
+        source.read(withoutTail(part), new LogSearch(part.getRange(), sink, countBeforeTail(source, part, sink)));
     }
 
-    private static LogPart unlimited(LogPart part) {
-        return part.toBuilder().setRange(part.getRange().toBuilder().clearSince().clearTail()).build();
+    private static LogPart withoutTail(LogPart part) {
+        return part.toBuilder().setRange(part.getRange().toBuilder().clearTail()).build();
     }
 
     /** Reads the log an extra time, because the last lines may not fit into memory. */
@@ -68,7 +68,7 @@ public final class LogSearch implements LogSink {
         }
         LogSearch counter =
                 new LogSearch(part.getRange(), _ -> sink.accept(LogLines.getDefaultInstance()), Long.MAX_VALUE);
-        LogPart.Builder existing = unlimited(part).toBuilder();
+        LogPart.Builder existing = withoutTail(part).toBuilder();
         existing.getRangeBuilder().setFollow(false);
         source.read(existing.build(), counter);
         return counter.matches - Integer.toUnsignedLong(part.getRange().getTail());

@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPosition;
@@ -17,6 +18,7 @@ public final class LogTail {
     private final LogCursor cursor = LogCursor.at(Optional.empty(), Instant.EPOCH);
     private final Deque<CompactPosition> positions = new ArrayDeque<>();
     private final long lines;
+    private Optional<Timestamp> firstChunkAt = Optional.empty();
 
     public LogTail(int lines) {
         this.lines = Integer.toUnsignedLong(lines);
@@ -24,7 +26,15 @@ public final class LogTail {
 
     /** Consumes the next chunk. */
     public void next(LogLine chunk) {
+        if (firstChunkAt.isEmpty()) {
+            firstChunkAt = Optional.of(chunk.getAt());
+        }
         cursor.next(chunk).ifPresent(this::add);
+    }
+
+    /** True if the consumed chunks may begin within the line at a position, whose number would then be too low. */
+    public boolean mayHaveMissedChunksOf(LogPosition position) {
+        return firstChunkAt.filter(position.getAt()::equals).isPresent();
     }
 
     private void add(LogLine line) {

@@ -1,12 +1,13 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
+import com.github.dockerjava.api.model.LogConfig;
 import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
+import dev.mure.agent.runtime.docker.EngineLog.LineAssembler;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.features.ProtoTime;
@@ -19,61 +20,56 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/**
- * Performs one read of a container's log. Relies only on the order of the chunks, because the engine's {@code since}
- * option uses timestamps, and clocks can be set back.
- */
+/** Performs one read of a container's log. Relies only on the order of the chunks, because clocks can be set back. */
 final class DockerLogReader {
 
-    /** Size at which a batch of lines is sent to the sink. */
-    private static final int BATCH_BYTES = 1 << 14;
     /** Number of trailing chunks that are searched first for a position. The window then grows by a constant factor. */
     private static final long INITIAL_WINDOW = 1_000;
     private static final long WINDOW_GROWTH = 32;
-    private static final long WHOLE_LOG = 1_000_000_000;
+    /** Allows for long lines, and for those that a task writes between two requests. */
+    private static final long TAIL_MARGIN = 32;
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
 
     private final EngineConnection engine;
     private final String containerId;
+    private final LogPart part;
     private final LogSink sink;
+    private final EngineLog log;
     private final LogExtent extent = new LogExtent();
+    private Optional<InspectContainerResponse> inspection = Optional.empty();
     private boolean corrupt;
 
-    DockerLogReader(EngineConnection engine, String containerId, LogSink sink) {
+    DockerLogReader(EngineConnection engine, String containerId, LogPart part, LogSink sink) {
         this.engine = engine;
         this.containerId = containerId;
+        this.part = part;
         this.sink = sink;
+        log = new EngineLog(engine, containerId, sink, part.getSearch());
     }
 
     /**
      * Reads the existing log first and follows it in a second request, because in follow mode the engine does not
      * signal when it has caught up.
      */
-    void read(LogPart part) throws ContainerRuntimeException, IOException, InterruptedException {
-        LogRange range = part.getRange();
-        Instant since =
-                range.hasSince() && !part.hasAfter() ? ProtoTime.toInstant(range.getSince()) : Instant.EPOCH;
+    void read() throws ContainerRuntimeException, IOException, InterruptedException {
+        boolean follow = part.getRange().getFollow();
         Instant now = Instant.now();
-        Optional<LogPosition> from = Optional.empty();
-        if (part.hasAfter()) {
-            from = Optional.of(part.getAfter());
-        } else if (range.hasTail()) {
-            from = findTailStart(range.getTail());
-        }
-        LogCursor existing = readFrom(from, since, false);
-        if (!range.getFollow()) {
+        LogCursor existing = readRange();
+        if (!follow) {
             accept(existing.flush());
         }
         LogLines.Builder caughtUp = existing.caughtUp(now).toBuilder();
-        if (part.getSearch() && from.isEmpty()) {
+        if (part.getSearch() && !part.hasAfter()) {
             findRotation().ifPresent(caughtUp::setRotatedAt);
         }
         sink.accept(caughtUp.build());
-        if (range.getFollow()) {
-            accept(readFrom(existing.position(), Instant.EPOCH, true).flush());
+        if (follow) {
+            accept(readFrom(existing.position(), INITIAL_WINDOW, Instant.EPOCH, true).flush());
         }
         if (corrupt) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
@@ -81,14 +77,35 @@ final class DockerLogReader {
         }
     }
 
+    private LogCursor readRange() throws ContainerRuntimeException, IOException, InterruptedException {
+        if (part.hasAfter()) {
+            // A position without a number is only a time.
+            return part.getAfter().getNumber() == 0
+                    ? readSince(ProtoTime.toInstant(part.getAfter().getAt()))
+                    : readFrom(Optional.of(part.getAfter()), INITIAL_WINDOW, Instant.EPOCH, false);
+        }
+        LogRange range = part.getRange();
+        Instant since = ProtoTime.toInstant(range.getSince());
+        if (range.hasTail()) {
+            return readTail(range.getTail(), since);
+        }
+        return range.hasSince() ? readSince(since) : readWhole(since, false);
+    }
+
     private Optional<Timestamp> findRotation() throws ContainerRuntimeException, InterruptedException {
+        return inspect().flatMap(container -> extent.rotatedAt(container.getHostConfig().getLogConfig(),
+                Instant.parse(Objects.requireNonNull(container.getState().getStartedAt()))));
+    }
+
+    private Optional<InspectContainerResponse> inspect() throws ContainerRuntimeException, InterruptedException {
         try {
-            InspectContainerResponse container = engine.call("inspect " + containerId, INSPECT_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(containerId).exec());
-            return extent.rotatedAt(container.getHostConfig().getLogConfig(),
-                    Instant.parse(Objects.requireNonNull(container.getState().getStartedAt())));
+            if (inspection.isEmpty()) {
+                inspection = Optional.of(engine.call("inspect " + containerId, INSPECT_TIMEOUT,
+                        docker -> docker.inspectContainerCmd(containerId).exec()));
+            }
+            return inspection;
         } catch (EngineApiException e) {
-            return Optional.empty(); // The container was removed after its log had been read.
+            return Optional.empty(); // The container has just been removed.
         }
     }
 
@@ -98,59 +115,134 @@ final class DockerLogReader {
         }
     }
 
-    /**
-     * Returns the position before the last lines. The engine's {@code tail} option is not enough, because it counts
-     * each chunk of a long line.
-     */
-    private Optional<LogPosition> findTailStart(int lines)
+    /** Reads the last lines. The engine's {@code tail} is not enough, because it counts each chunk of a long line. */
+    private LogCursor readTail(int lines, Instant since)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        for (long window = Math.max(INITIAL_WINDOW, Integer.toUnsignedLong(lines) + 1);; window *= WINDOW_GROWTH) {
+        for (long window = Integer.toUnsignedLong(lines) + TAIL_MARGIN;; window *= WINDOW_GROWTH) {
             LogTail tail = new LogTail(lines);
             long consumed = readExisting(window, chunk -> {
                 tail.next(chunk);
                 return Optional.empty();
             });
-            Optional<LogPosition> tailStart = tail.startPosition();
-            if (tailStart.isPresent() || consumed < window) {
-                return tailStart;
+            Optional<LogPosition> start = tail.startPosition();
+            if (consumed < window || (start.isPresent() && !tail.mayHaveMissedChunksOf(start.get()))) {
+                return readFrom(start, window + TAIL_MARGIN, since, false);
             }
         }
     }
 
-    /** Resumes from a position, which is searched from the end because a log may be long. */
-    private LogCursor readFrom(Optional<LogPosition> from, Instant since, boolean follow)
+    /**
+     * Reads from the first line that is not older. The engine's {@code since} only finds that line: Engine 20.10 would
+     * also drop the lines after it that have older times.
+     */
+    private LogCursor readSince(Instant since) throws ContainerRuntimeException, IOException, InterruptedException {
+        Optional<LogLine> start = findStart(since);
+        for (long window = INITIAL_WINDOW; start.isPresent() && window < EngineLog.WHOLE; window += window / 2) {
+            if (log.firstChunk(window, "").filter(first -> isOlder(first, start.get())).isPresent()) {
+                LogCursor cursor = LogCursor.at(Optional.empty(), since);
+                FromChunk lines = new FromChunk(start.get(), cursor);
+                long consumed = readExisting(window, lines);
+                if (lines.started) {
+                    return cursor;
+                }
+                if (consumed < window) {
+                    break; // The start has been rotated away.
+                }
+            }
+        }
+        return readWhole(since, false);
+    }
+
+    /** Returns a chunk before which all are older than it and than the time; empty if the whole log must be read. */
+    private Optional<LogLine> findStart(Instant since)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        for (long window = INITIAL_WINDOW; from.isPresent() && window < WHOLE_LOG; window *= WINDOW_GROWTH) {
+        if (inspect().filter(container -> filtersEachChunk(container.getHostConfig().getLogConfig())).isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<LogLine> oldest = log.firstChunk(EngineLog.WHOLE, "").filter(chunk -> timeOf(chunk).isBefore(since));
+        if (oldest.isEmpty()) {
+            return Optional.empty();
+        }
+        // The newest chunk always matches, so that an empty result can only mean that the log is damaged.
+        Instant time = log.firstChunk(1, "").map(DockerLogReader::timeOf).filter(since::isAfter).orElse(since);
+        return log
+                .firstChunk(EngineLog.WHOLE,
+                        String.format(Locale.ROOT, "&since=%d.%09d", time.getEpochSecond(), time.getNano()))
+                .filter(start -> isOlder(oldest.get(), start));
+    }
+
+    /** The engine skips a compressed file by the time of its last chunk, and the other drivers seek by time. */
+    private static boolean filtersEachChunk(LogConfig config) {
+        return LogExtent.isJsonFile(config) && Objects.requireNonNullElse(config.getConfig(), Map.<String, String>of())
+                .getOrDefault("compress", "false").equals("false");
+    }
+
+    private static Instant timeOf(LogLine chunk) {
+        return ProtoTime.toInstant(chunk.getAt());
+    }
+
+    private static boolean isOlder(LogLine chunk, LogLine other) {
+        return timeOf(chunk).isBefore(timeOf(other));
+    }
+
+    /** Passes on no line until it has seen the start, because a window without it is read again. */
+    private static final class FromChunk implements LineAssembler {
+
+        private final LogLine start;
+        private final LogCursor cursor;
+        /** Tells the start from an equal chunk of the same long line. */
+        private boolean afterOlderChunk;
+        private boolean started;
+
+        FromChunk(LogLine start, LogCursor cursor) {
+            this.start = start;
+            this.cursor = cursor;
+        }
+
+        @Override
+        public Optional<LogLine> next(LogLine chunk) {
+            if (!started) {
+                started = afterOlderChunk && chunk.equals(start);
+                afterOlderChunk = isOlder(chunk, start);
+            }
+            Optional<LogLine> line = cursor.next(chunk);
+            return started ? line : Optional.empty();
+        }
+    }
+
+    /** Resumes from a position, which is searched from the end because a log may be long. */
+    private LogCursor readFrom(Optional<LogPosition> from, long firstWindow, Instant since, boolean follow)
+            throws ContainerRuntimeException, IOException, InterruptedException {
+        for (long window = firstWindow; from.isPresent(); window *= WINDOW_GROWTH) {
             LogCursor cursor = LogCursor.at(from, since);
             long consumed = follow ? follow(window, cursor) : readExisting(window, cursor::next);
-            boolean wholeLog = consumed < window;
-            if (cursor.hasReachedStart() || (wholeLog && from.get().getNumber() == 0)) {
+            if (cursor.hasReachedStart()) {
                 return cursor;
             }
-            if (wholeLog) {
+            if (consumed < window) {
                 break;
             }
         }
         // There is no position, or the engine has rotated it away; then the whole remaining log is newer.
+        return readWhole(since, follow);
+    }
+
+    private LogCursor readWhole(Instant since, boolean follow)
+            throws ContainerRuntimeException, IOException, InterruptedException {
         LogCursor cursor = LogCursor.at(Optional.empty(), since);
-        long _ = follow ? follow(WHOLE_LOG, cursor) : readExisting(WHOLE_LOG, chunk -> {
+        long _ = follow ? follow(EngineLog.WHOLE, cursor) : readExisting(EngineLog.WHOLE, chunk -> {
             extent.add(chunk);
             return cursor.next(chunk);
         });
         return cursor;
     }
 
-    /** Joins chunks into lines. */
-    @FunctionalInterface
-    private interface LineAssembler {
-        Optional<LogLine> next(LogLine chunk);
-    }
-
     /** Follows the log until the container exits, or until the window has been read without finding the position. */
     private long follow(long window, LogCursor cursor)
             throws ContainerRuntimeException, IOException, InterruptedException {
         long readable = corrupt ? Math.min(window, countAfterCorruption()) : window;
-        return stream(readable, "&follow=1", cursor::next, consumed -> consumed < readable || cursor.hasReachedStart());
+        return log.stream(readable, EngineLog.FOLLOW, cursor::next,
+                consumed -> consumed < readable || cursor.hasReachedStart());
     }
 
     /**
@@ -161,32 +253,31 @@ final class DockerLogReader {
      */
     private long readExisting(long window, LineAssembler lines)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        NewestChunk newest = new NewestChunk();
-        long _ = stream(1, "", newest::remember, _ -> true);
-        long consumed = stream(window, "", chunk -> {
+        NewestChunk newest = new NewestChunk(log.firstChunk(1, ""));
+        long consumed = log.stream(window, "", chunk -> {
             newest.accept(chunk);
             return lines.next(chunk);
         }, _ -> true);
-        if (newest.wasReached()) {
+        // A busy task may have pushed that chunk out of the window.
+        if (newest.wasReached() || consumed >= window) {
             return consumed;
         }
         corrupt = true;
         // The engine counts the corrupt chunk as well.
-        return consumed + 1 + stream(Math.min(window, countAfterCorruption()), "", lines, _ -> true);
+        return consumed + 1 + log.stream(Math.min(window, countAfterCorruption()), "", lines, _ -> true);
     }
 
     /** Tracks the newest chunk, which a complete read of the existing log must reach. */
     private static final class NewestChunk {
 
-        private Optional<LogLine> newest = Optional.empty();
+        private Optional<LogLine> newest;
 
-        Optional<LogLine> remember(LogLine chunk) {
-            newest = Optional.of(chunk);
-            return Optional.empty();
+        NewestChunk(Optional<LogLine> newest) {
+            this.newest = newest;
         }
 
         void accept(LogLine chunk) {
-            if (newest.filter(chunk::equals).isPresent()) {
+            if (newest.isPresent() && newest.get().equals(chunk)) {
                 newest = Optional.empty();
             }
         }
@@ -216,91 +307,6 @@ final class DockerLogReader {
     }
 
     private boolean isReadable(long chunks) throws ContainerRuntimeException, IOException, InterruptedException {
-        return stream(chunks, "", _ -> Optional.empty(), _ -> true) == chunks;
-    }
-
-    /** Decides whether to continue after a number of chunks. */
-    @FunctionalInterface
-    private interface ContinueCondition {
-        boolean shouldContinue(long consumed);
-    }
-
-    /**
-     * @param sinkError the reason why the sink accepts no more lines
-     */
-    private record StreamResult(long chunks, Optional<IOException> sinkError) {}
-
-    /**
-     * @param window the number of trailing chunks to request
-     */
-    private long stream(long window, String options, LineAssembler lines, ContinueCondition condition)
-            throws ContainerRuntimeException, IOException, InterruptedException {
-        String path = "/containers/" + containerId + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail="
-                + (window < WHOLE_LOG ? window : "all") + options;
-        try {
-            StreamResult consumed = engine.stream("logs " + containerId, Method.GET, path, response -> {
-                try {
-                    return new StreamResult(forward(new LogChunkReader(response.getBody()), lines, condition),
-                            Optional.empty());
-                } catch (SinkClosedException e) {
-                    return new StreamResult(0, Optional.of(e.cause));
-                }
-            });
-            if (consumed.sinkError.isPresent()) {
-                throw consumed.sinkError.get();
-            }
-            return consumed.chunks;
-        } catch (EngineApiException e) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, e.reason(), e);
-        }
-    }
-
-    private long forward(LogChunkReader chunks, LineAssembler lines, ContinueCondition condition)
-            throws IOException, SinkClosedException {
-        LogLines.Builder part = LogLines.newBuilder();
-        int bytes = 0;
-        long consumed = 0;
-        for (Optional<LogLine> next = chunks.next(); next.isPresent(); next = chunks.next()) {
-            consumed++;
-            Optional<LogLine> line = lines.next(next.get());
-            line.ifPresent(part::addLines);
-            bytes += line.map(completeLine -> completeLine.getText().size()).orElse(0);
-            if (bytes >= BATCH_BYTES || !chunks.hasMore()) {
-                send(part);
-                part.clear();
-                bytes = 0;
-            }
-            if (!condition.shouldContinue(consumed)) {
-                break;
-            }
-        }
-        send(part);
-        return consumed;
-    }
-
-    private void send(LogLines.Builder part) throws SinkClosedException {
-        if (part.getLinesCount() > 0) {
-            try {
-                sink.accept(part.build());
-            } catch (IOException e) {
-                throw new SinkClosedException(e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new SinkClosedException(new IOException("interrupted", e));
-            }
-        }
-    }
-
-    /** Distinguishes a failure of the sink from a failure of the engine. */
-    private static final class SinkClosedException extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        private final IOException cause;
-
-        SinkClosedException(IOException cause) {
-            super(cause);
-            this.cause = cause;
-        }
+        return log.stream(chunks, "", _ -> Optional.empty(), _ -> true) == chunks;
     }
 }

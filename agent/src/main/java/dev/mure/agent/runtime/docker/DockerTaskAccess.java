@@ -26,7 +26,7 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     @Override
     public void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        new DockerLogReader(engine, container.id(), sink).read(part);
+        new DockerLogReader(engine, container.id(), part, sink).read();
     }
 
     @Override

@@ -1,20 +1,22 @@
 package dev.mure.agent.runtime.docker;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.docker.LogFrameDecoder.Frame;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,31 +31,34 @@ final class LogChunkReader {
     /** Includes the timestamp and details that precede the text. */
     private static final int MAX_CHUNK_BYTES = 1 << 20;
 
-    private final PushbackInputStream in;
+    /** The engine's timestamps have a fixed width. */
+    private static final int SECONDS_LENGTH = "2026-01-02T03:04:05.".length();
+    private static final int NANOS_END = SECONDS_LENGTH + 9;
+
+    private final InputStream in;
+    /** The text and the value of the last timestamp that was parsed, up to its seconds. */
+    private final byte[] secondsText = new byte[SECONDS_LENGTH];
+    private long seconds;
     private boolean formatDetected;
     private boolean framed;
 
     LogChunkReader(InputStream in) {
-        this.in = new PushbackInputStream(in, LogFrameDecoder.HEADER_BYTES);
+        this.in = new BufferedInputStream(in, 512);
     }
 
     /** Returns the next chunk; empty at the end of the log. */
     Optional<LogLine> next() throws IOException {
         if (!formatDetected) {
+            in.mark(LogFrameDecoder.HEADER_BYTES);
             byte[] header = in.readNBytes(LogFrameDecoder.HEADER_BYTES);
             if (header.length == 0) {
                 return Optional.empty();
             }
-            in.unread(header);
+            in.reset();
             framed = LogFrameDecoder.isFrameHeader(header);
             formatDetected = true;
         }
         return framed ? readFrame() : readLine();
-    }
-
-    /** True if more input can be read without blocking. */
-    boolean hasMore() throws IOException {
-        return in.available() > 0;
     }
 
     private Optional<LogLine> readFrame() throws IOException {
@@ -90,7 +95,7 @@ final class LogChunkReader {
     }
 
     /** Parses {@code TIME DETAILS TEXT}; the details contain no spaces and are often empty. */
-    private static LogLine parse(byte[] chunk, int length, boolean stderr) throws IOException {
+    private LogLine parse(byte[] chunk, int length, boolean stderr) throws IOException {
         int timeEnd = indexOfSpace(chunk, 0);
         int details = indexOfSpace(chunk, timeEnd + 1);
         if (timeEnd < 0 || details < 0) {
@@ -98,8 +103,7 @@ final class LogChunkReader {
         }
         try {
             return LogLine.newBuilder()
-                    .setAt(ProtoTime.toTimestamp(
-                            Instant.parse(new String(chunk, 0, timeEnd, StandardCharsets.US_ASCII))))
+                    .setAt(parseTime(chunk, timeEnd))
                     .addAllDetails(
                             parseDetails(new String(chunk, timeEnd + 1, details - timeEnd - 1, StandardCharsets.UTF_8)))
                     .setErrorOutput(stderr)
@@ -108,6 +112,23 @@ final class LogChunkReader {
         } catch (DateTimeException e) {
             throw new IOException("the engine's log has a chunk without a timestamp", e);
         }
+    }
+
+    /** Parses only the fraction while the second stays the same: the JDK's parser costs more than all the rest. */
+    private Timestamp parseTime(byte[] chunk, int length) {
+        if (length == NANOS_END + 1 && Arrays.equals(chunk, 0, SECONDS_LENGTH, secondsText, 0, SECONDS_LENGTH)) {
+            int nanos = 0;
+            for (int i = SECONDS_LENGTH; i < NANOS_END; i++) {
+                nanos = nanos * 10 + chunk[i] - '0';
+            }
+            return Timestamp.newBuilder().setSeconds(seconds).setNanos(nanos).build();
+        }
+        Instant time = Instant.parse(new String(chunk, 0, length, StandardCharsets.US_ASCII));
+        if (length == NANOS_END + 1) {
+            System.arraycopy(chunk, 0, secondsText, 0, SECONDS_LENGTH);
+            seconds = time.getEpochSecond();
+        }
+        return ProtoTime.toTimestamp(time);
     }
 
     private static int indexOfSpace(byte[] chunk, int from) {

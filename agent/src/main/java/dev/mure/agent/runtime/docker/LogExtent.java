@@ -38,7 +38,7 @@ final class LogExtent {
     Optional<Timestamp> rotatedAt(LogConfig config, Instant startedAt) {
         Map<String, String> options = Objects.requireNonNullElse(config.getConfig(), Map.of());
         // The other defaults are those of the local driver, which also caches the logs of remote drivers.
-        boolean json = config.getType() != null && config.getType().getType().equals("json-file");
+        boolean json = isJsonFile(config);
         Matcher size = SIZE.matcher(options.getOrDefault("max-size", json ? "" : "20m").toLowerCase(Locale.ROOT));
         String files = options.getOrDefault("max-file", json ? "1" : "5");
         if (firstChunkAt.isEmpty() || !size.matches() || !files.matches("[0-9]{1,9}")) {
@@ -51,5 +51,9 @@ final class LogExtent {
         int exponent = size.group(2).isEmpty() ? 0 : "kmgtp".indexOf(size.group(2)) + 1;
         double fileBytes = Double.parseDouble(size.group(1)) * Math.pow(1000, exponent);
         return firstChunkAt.filter(_ -> bytes >= MARGIN * fileBytes * fullFiles);
+    }
+
+    static boolean isJsonFile(LogConfig config) {
+        return config.getType() != null && config.getType().getType().equals("json-file");
     }
 }

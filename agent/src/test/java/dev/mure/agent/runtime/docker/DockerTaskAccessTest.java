@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
@@ -9,19 +10,31 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.TaskAccessContract;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.Label;
 import dev.mure.v1.LogDriver;
 import dev.mure.v1.LogLine;
+import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.TaskSpec;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +45,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 @Tag("runtimes")
 class DockerTaskAccessTest extends TaskAccessContract {
+
+    private static final Instant LOG_START = Instant.parse("2020-01-01T00:00:00.000000007Z");
 
     private static PrivateEngine engine;
 
@@ -79,6 +94,118 @@ class DockerTaskAccessTest extends TaskAccessContract {
         }
     }
 
+    @Test
+    void sendsExistingLinesInBatches() throws Exception {
+        List<LogLines> batches = new ArrayList<>();
+        runtime.access().readLog(runToCompletion(count(3_000)), LogPart.getDefaultInstance(), batches::add);
+
+        assertThat(batches.stream().mapToInt(LogLines::getLinesCount).sum()).isEqualTo(3_000);
+        assertThat(batches.size()).isLessThan(100);
+    }
+
+    /** Line N has the second N, except that the clock was far ahead at line 1,500. */
+    @ParameterizedTest
+    @CsvSource({"0,1", "1,1", "2,2", "1400,1400", "4990,1500", "6000,1500", "9001,5001"})
+    void sinceMissesNoLineAfterTheClockWasSetBack(int since, int first) throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+        writeLog(container, IntStream.rangeClosed(1, 5_000).mapToObj(i -> entry(i + "\\n", i == 1_500 ? 9_000 : i)));
+
+        for (boolean follow : List.of(false, true)) {
+            assertThat(texts(read(container, since(since).setFollow(follow).build())))
+                    .isEqualTo(numbers(first, 5_000));
+        }
+    }
+
+    /** The engine would skip the compressed file, because its last line is older. */
+    @Test
+    void sinceFindsALineInACompressedFileAfterTheClockWasSetBack() throws Exception {
+        ContainerRef container = runWithDriver("exit 0", "json-file", "max-size=1m", "max-file=2", "compress=true");
+        writeLog(container, Stream.of(entry("4\\n", 4), entry("5\\n", 5)));
+        ByteArrayOutputStream gzip = new ByteArrayOutputStream();
+        try (Writer out = new OutputStreamWriter(new GZIPOutputStream(gzip), StandardCharsets.UTF_8)) {
+            out.write(entry("1\\n", 1) + "\n" + entry("2\\n", 9_000) + "\n" + entry("3\\n", 3) + "\n");
+        }
+        byte[] extra = ("{\"lastTime\":\"" + LOG_START.plusSeconds(3) + "\"}").getBytes(StandardCharsets.UTF_8);
+        // The JDK cannot write the extra field, which follows the ten bytes of the header and has a flag among them.
+        Files.write(Path.of(logFile(container) + ".1.gz"),
+                ByteBuffer.allocate(gzip.size() + 2 + extra.length).order(ByteOrder.LITTLE_ENDIAN)
+                        .put(gzip.toByteArray(), 0, 10).put(3, (byte) 4).putShort((short) extra.length).put(extra)
+                        .put(gzip.toByteArray(), 10, gzip.size() - 10).array());
+
+        assertThat(texts(read(container, since(5_000).build()))).isEqualTo(numbers(2, 5));
+    }
+
+    @Test
+    void sinceReportsDamageThatHidesLaterLines() throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+        writeLog(container, Stream.of(entry("1\\n", 1), "\0".repeat(4096) + entry("2\\n", 2), entry("3\\n", 9_000),
+                entry("4\\n", 4)));
+
+        List<LogLine> lines = new ArrayList<>();
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.access().readLog(container,
+                LogPart.newBuilder().setRange(since(5_000)).build(), part -> lines.addAll(part.getLinesList())))
+                .withMessageContaining("damaged");
+        assertThat(texts(lines)).isEqualTo(numbers(3, 4));
+    }
+
+    /** The first window that is searched begins at, or within, the line of three chunks. */
+    @ParameterizedTest
+    @CsvSource({"997", "998", "999"})
+    void sinceReturnsAllOfALongFirstLine(int laterLines) throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+        writeLog(container, Stream.concat(Stream.of(entry("old\\n", 1), entry("a", 2), entry("b", 2), entry("c\\n", 2)),
+                IntStream.range(0, laterLines).mapToObj(i -> entry("new\\n", 3 + i))));
+
+        assertThat(texts(read(container, since(2).build()))).hasSize(1 + laterLines).startsWith("abc\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,100", "1000,1"})
+    void tailHasNoFragmentOfTheLongLineBeforeIt(int lines, int chunksOfTheLast) throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+        List<String> entries = new ArrayList<>(List.of(entry("a", 1), entry("b", 1), entry("c\\n", 1)));
+        IntStream.range(1, lines).forEach(i -> entries.add(entry("new\\n", 1 + i)));
+        entries.addAll(Collections.nCopies(chunksOfTheLast - 1, entry("x", 5_000)));
+        entries.add(entry("last\\n", 5_000));
+        writeLog(container, entries.stream());
+
+        assertThat(texts(read(container, LogRange.newBuilder().setTail(lines).build()))).hasSize(lines);
+    }
+
+    @Test
+    void aBusyTaskDoesNotMakeItsLogLookDamaged() throws Exception {
+        ContainerRef container = startWithDriver("while :; do echo $((i+=1)); done", "json-file");
+        try {
+            await().until(() -> Files.size(logFile(container)) > 0);
+            for (int i = 0; i < 5; i++) {
+                List<Integer> numbers = texts(read(container, LogRange.newBuilder().setTail(1).build())).stream()
+                        .map(text -> Integer.valueOf(text.strip())).toList();
+                assertThat(numbers).isNotEmpty().isSorted().doesNotHaveDuplicates();
+            }
+        } finally {
+            engine.docker("kill", container.id());
+        }
+    }
+
+    /** A client gets such a position from a log that has no lines yet. */
+    @Test
+    void resumesFromAPositionWithoutANumberAfterManyLines() throws Exception {
+        LogPosition before = LogPosition.newBuilder().setAt(ProtoTime.toTimestamp(Instant.now())).build();
+
+        assertThat(texts(read(runToCompletion(count(3_000)), LogPart.newBuilder().setAfter(before).build())))
+                .isEqualTo(numbers(1, 3_000));
+    }
+
+    @Test
+    void resumesFromAPositionFarFromTheEnd() throws Exception {
+        ContainerRef container = runToCompletion(count(5_000));
+        LogLine line = read(container, LogRange.getDefaultInstance()).get(9);
+        LogPosition position = LogPosition.newBuilder().setAt(line.getAt()).setNumber(line.getNumber()).build();
+
+        assertThat(texts(read(container, LogPart.newBuilder().setAfter(position).build())))
+                .isEqualTo(numbers(11, 5_000));
+    }
+
     /** A power failure leaves zero bytes in the file. Not every engine returns the line that directly follows them. */
     @ParameterizedTest
     @CsvSource({"false,9,1 2 3 5 6 7 8 9", "true,9,1 2 3 5 6 7 8 9", "false,2,8 9", "true,2,8 9"})
@@ -100,20 +227,51 @@ class DockerTaskAccessTest extends TaskAccessContract {
     @CsvSource({"json-file, 30, false", "json-file, 3000, true", "local, 30, false", "local, 3000, true"})
     void aSearchReportsARotationAtTheSizeThatTheServiceSets(String driver, int lines, boolean rotated)
             throws Exception {
-        ContainerRequest base =
-                request("i=0; while [ $i -lt " + lines + " ]; do i=$((i+1)); echo $i; done",
-                        ContainerSpec.newBuilder());
-        TaskSpec task = base.task().toBuilder().setLogDriver(LogDriver.newBuilder().setName(driver)
-                .addOptions(Label.newBuilder().setKey("max-size").setValue("10k"))
-                .addOptions(Label.newBuilder().setKey("compress").setValue("false"))).build();
+        ContainerRef container = runWithDriver(count(lines), driver, "max-size=10k", "compress=false");
+
+        assertThat(texts(read(container, LogRange.getDefaultInstance())).contains("1\n")).isEqualTo(!rotated);
+        assertThat(isReportedAsRotated(container)).isEqualTo(rotated);
+    }
+
+    private ContainerRef runWithDriver(String script, String driver, String... options) throws Exception {
+        ContainerRef container = startWithDriver(script, driver, options);
+        runtime.await(container);
+        return container;
+    }
+
+    private ContainerRef startWithDriver(String script, String driver, String... options) throws Exception {
+        ContainerRequest base = request(script, ContainerSpec.newBuilder());
+        LogDriver.Builder config = LogDriver.newBuilder().setName(driver);
+        for (String option : options) {
+            config.addOptionsBuilder().setKey(option.split("=", 2)[0]).setValue(option.split("=", 2)[1]);
+        }
+        TaskSpec task = base.task().toBuilder().setLogDriver(config).build();
         ContainerRef container = runtime.prepare(scope,
                 new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1, task, Optional.empty()))
                 .container();
         runtime.start(container);
-        runtime.await(container);
+        return container;
+    }
 
-        assertThat(texts(read(container, LogRange.getDefaultInstance())).contains("1\n")).isEqualTo(!rotated);
-        assertThat(isReportedAsRotated(container)).isEqualTo(rotated);
+    private static String count(int lines) {
+        return "i=0; while [ $i -lt " + lines + " ]; do i=$((i+1)); echo $i; done";
+    }
+
+    private static List<String> numbers(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(i -> i + "\n").toList();
+    }
+
+    private static LogRange.Builder since(int second) {
+        return LogRange.newBuilder().setSince(ProtoTime.toTimestamp(LOG_START.plusSeconds(second)));
+    }
+
+    /** Returns a chunk in the format of {@code json-file}. */
+    private static String entry(String text, int second) {
+        return "{\"log\":\"%s\",\"stream\":\"stdout\",\"time\":\"%s\"}".formatted(text, LOG_START.plusSeconds(second));
+    }
+
+    private static void writeLog(ContainerRef container, Stream<String> entries) throws Exception {
+        Files.write(logFile(container), entries.toList());
     }
 
     private static Path logFile(ContainerRef container) throws Exception {

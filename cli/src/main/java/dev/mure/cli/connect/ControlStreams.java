@@ -54,9 +54,10 @@ public final class ControlStreams {
      *
      * @param request called for each attempt; requests only what has not been received yet
      * @param warnings receives a line when a manager has become silent
+     * @param flush runs before each wait, so that the consumer need not flush its output for each message
      */
     public <R extends Message> void follow(Supplier<? extends Message> request, R prototype, Consumer<R> consumer,
-            Consumer<String> warnings) {
+            Consumer<String> warnings, Runnable flush) {
         // Fails fast only if there is no manager from the start.
         Retries<Endpoint> retries = client.newRetries(FOLLOW_BUDGET.withUnreachableTimeout(Duration.ZERO));
         while (true) {
@@ -64,12 +65,14 @@ public final class ControlStreams {
             Duration idleTimeout = idleTimeout(MethodRules.methodOf(next));
             try (MessageStream<R> stream = open(next, prototype, retries)) {
                 retries.setBudget(FOLLOW_BUDGET);
-                for (R message = stream.next(idleTimeout); message != null; message = stream.next(idleTimeout)) {
+                for (R message = stream.next(idleTimeout, flush); message != null; message =
+                        stream.next(idleTimeout, flush)) {
                     consumer.accept(message);
                     retries.onMessage();
                 }
                 return;
             } catch (IOException e) {
+                flush.run();
                 if (e instanceof MessageStream.SilentManagerException) {
                     warnings.accept("manager at " + retries.manager() + ": " + e.getMessage() + "; reconnecting");
                 }

@@ -69,8 +69,16 @@ public final class MessageStream<T> implements Closeable {
      * @throws ControlApiException on a permanent error
      */
     public @Nullable T next(Duration idleTimeout) throws IOException {
+        return next(idleTimeout, () -> {});
+    }
+
+    /** Like {@link #next(Duration)}, and runs an action whenever it has consumed all that has been received. */
+    @Nullable T next(Duration idleTimeout, Runnable beforeWaiting) throws IOException {
         try {
             while (true) {
+                if (!call.hasBufferedInput()) {
+                    beforeWaiting.run();
+                }
                 ByteString bytes = call.next(monitor.idleTimeout(idleTimeout));
                 if (bytes == null) {
                     return null;

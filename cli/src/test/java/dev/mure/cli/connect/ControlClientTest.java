@@ -99,11 +99,25 @@ class ControlClientTest {
 
         client(dying.address(), alive.address()).streams().follow(
                 () -> WatchEventsRequest.newBuilder().setAfterIndex(received.size()).build(),
-                WatchEventsResponse.getDefaultInstance(), received::add, Assertions::fail);
+                WatchEventsResponse.getDefaultInstance(), received::add, Assertions::fail, () -> {});
 
         assertThat(received).containsExactly(first, second);
         assertThat(alive.requests().getFirst().body().substring(5))
                 .isEqualTo(WatchEventsRequest.newBuilder().setAfterIndex(1).build().toByteString());
+    }
+
+    @Test
+    void flushesAfterTheMessagesThatArrivedTogetherEvenIfTheLastIsAHeartbeat() throws IOException {
+        WatchEventsResponse message = WatchEventsResponse.newBuilder().setIndex(5).build();
+        StubHttpManager manager = unix("a").respond("WatchEvents", StubHttpManager
+                .batch(List.of(message, message, WatchEventsResponse.newBuilder().setHeartbeat(true).build())));
+        List<String> steps = new ArrayList<>();
+
+        client(manager.address()).streams().follow(WatchEventsRequest::getDefaultInstance,
+                WatchEventsResponse.getDefaultInstance(), _ -> steps.add("print"), Assertions::fail,
+                () -> steps.add("flush"));
+
+        assertThat(steps).containsExactly("flush", "print", "print", "flush");
     }
 
     @Test

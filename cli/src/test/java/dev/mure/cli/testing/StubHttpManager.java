@@ -164,6 +164,17 @@ public final class StubHttpManager implements AutoCloseable {
         };
     }
 
+    /** Streams the messages in one chunk, and the successful end in another. */
+    public static Response batch(List<? extends MessageLite> messages) {
+        return (out, in) -> {
+            stream(List.of(), "").send(out, in);
+            ByteArrayOutputStream chunk = new ByteArrayOutputStream();
+            messages.forEach(message -> chunk.writeBytes(envelope(0, message.toByteArray())));
+            writeChunk(out, chunk.toByteArray());
+            writeChunk(out, envelope(2, "{}".getBytes(StandardCharsets.UTF_8)));
+        };
+    }
+
     /** Streams the messages, then keeps the stream open until the client disconnects. */
     public static Response openStream(List<? extends MessageLite> messages) {
         return (out, in) -> {

@@ -148,6 +148,11 @@ public final class ConnectCall implements Closeable {
         }
     }
 
+    /** True if at least the start of another message has been received. */
+    public boolean hasBufferedInput() throws IOException {
+        return connection.body().available() > 0;
+    }
+
     /** Reads in slices, so that a large message may be slow, and a bogus length costs no memory. */
     private ByteString readFully(int length, Duration idleTimeout) throws IOException {
         ByteString bytes = ByteString.EMPTY;

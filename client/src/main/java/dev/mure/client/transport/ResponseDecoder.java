@@ -109,6 +109,11 @@ final class ResponseDecoder extends InputStream {
         return count;
     }
 
+    @Override
+    public int available() {
+        return (int) (remaining == UNTIL_CLOSED ? buffer.remaining() : Math.min(remaining, buffer.remaining()));
+    }
+
     private void nextChunk() throws IOException {
         if (insideChunk) {
             // The CRLF after the previous chunk.

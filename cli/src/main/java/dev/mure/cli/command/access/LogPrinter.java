@@ -7,6 +7,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogSource;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
@@ -17,10 +18,11 @@ final class LogPrinter {
     private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
     private static final int SHORT_ID_LENGTH = 12;
+    private static final byte[] NO_PREFIX = {};
 
     private final CliEnvironment environment;
     private final Style style;
-    private final Map<String, String> prefixes = new HashMap<>();
+    private final Map<String, byte[]> prefixes = new HashMap<>();
     /** The id of the task whose last line is unterminated, for stdout (false) and stderr (true). */
     private final Map<Boolean, String> unterminated = new HashMap<>();
 
@@ -34,7 +36,7 @@ final class LogPrinter {
 
     /** Registers a task before its lines are printed. */
     void addSource(LogSource source) {
-        prefixes.put(source.getTaskId(), style.raw ? "" : prefix(source));
+        prefixes.put(source.getTaskId(), style.raw ? NO_PREFIX : prefix(source).getBytes(StandardCharsets.UTF_8));
     }
 
     private String prefix(LogSource source) {
@@ -51,29 +53,34 @@ final class LogPrinter {
         return Integer.toString(number).length();
     }
 
+    /** Writes bytes, because the stream's encoder would cost more than the rest of the command. */
     void print(String taskId, LogLine line) {
-        if (!taskId.equals(unterminated.get(line.getErrorOutput()))) {
+        boolean starts = !taskId.equals(unterminated.get(line.getErrorOutput()));
+        if (starts) {
             endLine(line.getErrorOutput());
             endLine();
-            StringBuilder start = new StringBuilder();
+        }
+        PrintStream out = output(line.getErrorOutput());
+        if (starts) {
             if (style.timestamps) {
-                start.append(TIMESTAMP_FORMAT
-                        .format(ProtoTime.toInstant(line.getAt())))
-                        .append(' ');
+                writeField(out, TIMESTAMP_FORMAT.format(ProtoTime.toInstant(line.getAt())));
             }
-            start.append(prefixes.getOrDefault(taskId, ""));
+            out.writeBytes(prefixes.getOrDefault(taskId, NO_PREFIX));
             if (style.details) {
-                start.append(details(line)).append(' ');
+                writeField(out, details(line));
             }
-            output(line.getErrorOutput()).append(start);
         }
         ByteString text = line.getText();
-        output(line.getErrorOutput()).write(text.toByteArray(), 0, text.size());
+        out.writeBytes(text.toByteArray());
         if (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n') {
             unterminated.remove(line.getErrorOutput());
         } else {
             unterminated.put(line.getErrorOutput(), taskId);
         }
+    }
+
+    private static void writeField(PrintStream out, String text) {
+        out.writeBytes((text + ' ').getBytes(StandardCharsets.UTF_8));
     }
 
     /** Terminates any open line, before other output or at the end. */

@@ -95,7 +95,8 @@ public final class ServiceLogs implements Command {
             if (resumption.advance(response)) {
                 print(response, printer, invocation);
             }
-        }, warning -> print(ReadLogsResponse.newBuilder().setTrouble(warning).build(), printer, invocation));
+        }, warning -> print(ReadLogsResponse.newBuilder().setTrouble(warning).build(), printer, invocation),
+                printer::flush);
         printer.endLine();
         return ExitCode.OK;
     }
@@ -134,11 +135,8 @@ public final class ServiceLogs implements Command {
     private static void print(ReadLogsResponse response, LogPrinter printer, Invocation invocation) {
         switch (response.getKindCase()) {
             case SOURCE -> printer.addSource(response.getSource());
-            case LOG -> {
-                response.getLog().getLog().getLinesList()
-                        .forEach(line -> printer.print(response.getLog().getTaskId(), line));
-                printer.flush();
-            }
+            case LOG -> response.getLog().getLog().getLinesList()
+                    .forEach(line -> printer.print(response.getLog().getTaskId(), line));
             case TROUBLE -> {
                 printer.endLine();
                 printer.flush();

@@ -71,7 +71,7 @@ public final class EventsCommand implements Command {
                 response -> {
                     warnings.onResponse(response);
                     print(response, formatter, invocation, request);
-                }, warning -> invocation.warn(List.of(warning)));
+                }, warning -> invocation.warn(List.of(warning)), () -> {});
         warnings.onEnd();
         return ExitCode.OK;
     }

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.features.ProtoTime;
+import dev.mure.manager.api.common.BatchedResponses;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.Label;
@@ -11,7 +12,7 @@ import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ReadLogsResponse;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
@@ -20,7 +21,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -91,42 +91,60 @@ final class LogEndpoints {
     }
 
     private static void streamLogs(DockerRequest request, ReadLogsRequest logsRequest, LogOptions options,
-            DockerResponse.Sink sink)
-            throws IOException {
-        Map<String, String> sourceDetailsByTask = new HashMap<>();
-        List<String> errors = new ArrayList<>();
+            DockerResponse.Sink sink) throws IOException {
+        Frames frames = new Frames(options, logsRequest.getRange().getFollow());
         try {
-            Iterator<ReadLogsResponse> responses = ClientCalls.blockingServerStreamingCall(request.control(),
-                    ControlGrpc.getReadLogsMethod(), CallOptions.DEFAULT, logsRequest);
-            while (responses.hasNext()) {
-                ReadLogsResponse response = responses.next();
-                switch (response.getKindCase()) {
-                    case SOURCE -> sourceDetailsByTask.put(response.getSource().getTaskId(),
-                            sourceDetails(response.getSource()));
-                    case LOG -> {
-                        for (LogLine line : response.getLog().getLog().getLinesList()) {
-                            if (options.includes(line)) {
-                                sink.write(frame(line,
-                                        sourceDetailsByTask.getOrDefault(response.getLog().getTaskId(), ""), options));
-                            }
+            BatchedResponses.read(request.control(), ControlGrpc.getReadLogsMethod(), CallOptions.DEFAULT, logsRequest,
+                    batch -> {
+                        ByteArrayOutputStream out = new ByteArrayOutputStream();
+                        batch.forEach(response -> frames.write(response, out));
+                        if (out.size() > 0) {
+                            sink.write(out.toByteArray());
                         }
-                    }
-                    case TROUBLE -> {
-                        // When following, the missing logs may still arrive. Swarm is silent about a container that is gone.
-                        if (!logsRequest.getRange().getFollow() && !response.getNoContainer()) {
-                            errors.add(response.getTrouble());
-                        }
-                    }
-                    case KIND_NOT_SET -> {
-                    }
-                }
-            }
+                    });
         } catch (StatusRuntimeException e) {
-            errors.add(String.valueOf(e.getStatus().getDescription()));
+            frames.errors.add(String.valueOf(e.getStatus().getDescription()));
         }
         // Clients stop reading at an error frame, so it comes after the lines of all other nodes.
-        if (!errors.isEmpty() && !options.tty) {
-            sink.write(frame(SYSTEM_ERROR, String.join("; ", errors).getBytes(StandardCharsets.UTF_8)));
+        if (!frames.errors.isEmpty() && !options.tty) {
+            sink.write(frame(SYSTEM_ERROR, String.join("; ", frames.errors).getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+
+    /** Translates the responses of one stream. */
+    private static final class Frames {
+
+        private final LogOptions options;
+        private final boolean follow;
+        private final Map<String, String> sourceDetailsByTask = new HashMap<>();
+        private final List<String> errors = new ArrayList<>();
+
+        Frames(LogOptions options, boolean follow) {
+            this.options = options;
+            this.follow = follow;
+        }
+
+        void write(ReadLogsResponse response, ByteArrayOutputStream out) {
+            switch (response.getKindCase()) {
+                case SOURCE ->
+                        sourceDetailsByTask.put(response.getSource().getTaskId(), sourceDetails(response.getSource()));
+                case LOG -> {
+                    String sourceDetails = sourceDetailsByTask.getOrDefault(response.getLog().getTaskId(), "");
+                    for (LogLine line : response.getLog().getLog().getLinesList()) {
+                        if (options.includes(line)) {
+                            out.writeBytes(frame(line, sourceDetails, options));
+                        }
+                    }
+                }
+                case TROUBLE -> {
+                    // When following, the missing logs may still arrive. Swarm is silent about a container that is gone.
+                    if (!follow && !response.getNoContainer()) {
+                        errors.add(response.getTrouble());
+                    }
+                }
+                case KIND_NOT_SET -> {
+                }
+            }
         }
     }
 
@@ -149,13 +167,16 @@ final class LogEndpoints {
 
     /** Formats the details sorted by key, as clients expect them. */
     private static String details(LogLine line, String sourceDetails) {
+        if (line.getDetailsCount() == 0) {
+            return sourceDetails;
+        }
         Map<String, String> all = new TreeMap<>();
         for (Label detail : line.getDetailsList()) {
             all.put(urlEncode(detail.getKey()), urlEncode(detail.getValue()));
         }
         String lineDetails = all.entrySet().stream().map(entry -> entry.getKey() + '=' + entry.getValue())
                 .collect(Collectors.joining(","));
-        return lineDetails.isEmpty() ? sourceDetails : lineDetails + ',' + sourceDetails;
+        return lineDetails + ',' + sourceDetails;
     }
 
     private static String urlEncode(String text) {

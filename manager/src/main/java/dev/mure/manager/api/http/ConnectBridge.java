@@ -1,7 +1,7 @@
 package dev.mure.manager.api.http;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.mure.manager.api.common.BatchedResponses;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.MethodSchema;
 import dev.mure.manager.api.common.ResponseBudget;
@@ -201,17 +201,15 @@ public final class ConnectBridge extends Handler.Abstract {
                 }
                 context.cancel(new IOException("the client disconnected"));
             });
-            Iterator<Message> messages =
-                    context.call(() -> ClientCalls.blockingServerStreamingCall(channel, method, options, message));
-            while (messages.hasNext()) {
-                Message next = messages.next();
+            var _ = context.call(() -> {
                 if (MethodSchema.isWatch(method)) {
-                    int expansion = codec.get() == MessageCodec.JSON ? JSON_EXPANSION : 1;
-                    reservation.awaitAndCharge((long) next.getSerializedSize() * expansion);
+                    sendWatch(ClientCalls.blockingServerStreamingCall(channel, method, options, message), codec.get(),
+                            body, reservation);
+                } else {
+                    BatchedResponses.read(channel, method, options, message, batch -> send(batch, codec.get(), body));
                 }
-                send(codec.get().serialize(next), body);
-                reservation.settle(0);
-            }
+                return true;
+            });
             end = successFrame();
         } catch (StatusException e) {
             end = errorFrame(e.getStatus());
@@ -237,8 +235,24 @@ public final class ConnectBridge extends Handler.Abstract {
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    private void send(ByteString message, ResponseBody body) throws IOException {
-        body.write(out -> StreamFrame.write(message, out), timeouts.message());
+    /** Does not read ahead, because a watch's messages may be large, and count against the budget. */
+    private void sendWatch(Iterator<Message> messages, MessageCodec codec, ResponseBody body, Reservation reservation)
+            throws IOException, StatusException {
+        while (messages.hasNext()) {
+            Message next = messages.next();
+            int expansion = codec == MessageCodec.JSON ? JSON_EXPANSION : 1;
+            reservation.awaitAndCharge((long) next.getSerializedSize() * expansion);
+            send(List.of(next), codec, body);
+            reservation.settle(0);
+        }
+    }
+
+    private void send(List<Message> messages, MessageCodec codec, ResponseBody body) throws IOException {
+        body.write(out -> {
+            for (Message message : messages) {
+                StreamFrame.write(codec.serialize(message), out);
+            }
+        }, timeouts.message());
     }
 
     private void handleDuplex(MethodDescriptor<Message, Message> method, Request request, Response response,

@@ -9,13 +9,11 @@ import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.TaskLogLines;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 
 /**
@@ -31,12 +29,14 @@ final class LogMerger {
     private static final int LOOKAHEAD = 4;
 
     private static final class Source {
+        private final String taskId;
         private final Deque<LogLine> lines = new ArrayDeque<>();
         private Optional<LogPosition> caughtUp = Optional.empty();
         private boolean catchingUp = true;
         private long waitDeadlineNanos;
 
-        Source(long waitDeadlineNanos) {
+        Source(String taskId, long waitDeadlineNanos) {
+            this.taskId = taskId;
             this.waitDeadlineNanos = waitDeadlineNanos;
         }
 
@@ -64,7 +64,7 @@ final class LogMerger {
 
     /** Adds a task, with a notice to emit before its first line. */
     synchronized void add(String taskId, ReadLogsResponse notice) {
-        sources.put(taskId, new Source(nanoTime.getAsLong() + timeout));
+        sources.put(taskId, new Source(taskId, nanoTime.getAsLong() + timeout));
         notices.add(notice);
         notifyAll();
     }
@@ -153,9 +153,9 @@ final class LogMerger {
                 return Optional.of(notices.remove());
             }
             Optional<Long> wait = remainingWaitNanos();
-            Optional<Map.Entry<String, Source>> next = wait.isPresent() ? Optional.empty() : earliestSource();
+            Optional<Source> next = wait.isPresent() ? Optional.empty() : earliestSource();
             if (next.isPresent()) {
-                return Optional.of(drain(next.get().getKey(), next.get().getValue()));
+                return Optional.of(drain(next.get()));
             }
             if (wait.isEmpty() && allAdded && sources.isEmpty()) {
                 return Optional.empty();
@@ -175,20 +175,30 @@ final class LogMerger {
      * such task.
      */
     private Optional<Long> remainingWaitNanos() {
-        long now = nanoTime.getAsLong();
-        return sources.values()
-                .stream()
-                .filter(source -> source.catchingUp && source.isDrained() && source.waitDeadlineNanos > now)
-                .map(source -> source.waitDeadlineNanos - now)
-                .max(Comparator.naturalOrder());
+        long longest = 0;
+        for (Source source : sources.values()) {
+            if (source.catchingUp && source.isDrained()) {
+                longest = Math.max(longest, source.waitDeadlineNanos - nanoTime.getAsLong());
+            }
+        }
+        return longest > 0 ? Optional.of(longest) : Optional.empty();
     }
 
-    private Optional<Map.Entry<String, Source>> earliestSource() {
-        return sources.entrySet()
-                .stream()
-                .filter(entry -> !entry.getValue().isDrained()
-                        && Timestamps.compare(headTimestamp(entry.getValue()), horizon) <= 0)
-                .min((a, b) -> Timestamps.compare(headTimestamp(a.getValue()), headTimestamp(b.getValue())));
+    private Optional<Source> earliestSource() {
+        Source earliest = null;
+        for (Source source : sources.values()) {
+            if (!source.isDrained() && (earliest == null || isBefore(headTimestamp(source), headTimestamp(earliest)))) {
+                earliest = source;
+            }
+        }
+        return Optional.ofNullable(earliest).filter(source -> !isBefore(horizon, headTimestamp(source)));
+    }
+
+    /** Runs for each line and task, so it omits the validation of {@link Timestamps#compare}. */
+    private static boolean isBefore(Timestamp time, Timestamp other) {
+        return time.getSeconds() == other.getSeconds()
+                ? time.getNanos() < other.getNanos()
+                : time.getSeconds() < other.getSeconds();
     }
 
     /**
@@ -200,24 +210,27 @@ final class LogMerger {
     }
 
     /** Removes and returns the task's lines that precede the lines of all other tasks. */
-    private ReadLogsResponse drain(String taskId, Source source) {
-        Timestamp limit = sources.values()
-                .stream()
-                .filter(other -> other != source && !other.lines.isEmpty())
-                .map(other -> other.lines.getFirst().getAt())
-                .reduce(horizon, BinaryOperator.minBy(Timestamps.comparator()));
+    private ReadLogsResponse drain(Source source) {
+        Timestamp limit = horizon;
+        for (Source other : sources.values()) {
+            if (other != source && !other.lines.isEmpty() && isBefore(headTimestamp(other), limit)) {
+                limit = headTimestamp(other);
+            }
+        }
         LogLines.Builder batch = LogLines.newBuilder();
         while (!source.lines.isEmpty() && batch.getLinesCount() < MAX_LINES_PER_RESPONSE && (batch.getLinesCount() == 0
-                || Timestamps.compare(source.lines.getFirst().getAt(), limit) <= 0)) {
+                || !isBefore(limit, headTimestamp(source)))) {
             batch.addLines(source.lines.removeFirst());
         }
         if (source.lines.isEmpty() && source.caughtUp.isPresent()) {
             batch.setCaughtUp(source.caughtUp.get());
             source.caughtUp = Optional.empty();
         }
-        notifyAll();
+        if (source.isDrained()) {
+            notifyAll();
+        }
         return ReadLogsResponse.newBuilder()
-                .setLog(TaskLogLines.newBuilder().setTaskId(taskId).setLog(batch))
+                .setLog(TaskLogLines.newBuilder().setTaskId(source.taskId).setLog(batch))
                 .build();
     }
 }

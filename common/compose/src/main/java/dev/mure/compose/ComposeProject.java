@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -77,12 +78,17 @@ public final class ComposeProject {
      */
     public record StackWithBuilds(StackSpec stack, List<ImageBuild> builds) {}
 
+    /** A stack, and the reader that holds its errors. */
+    private record Reading(StackSpec stack, StackReader reader) {}
+
     /** Errors from reading the files; the invalid keys are omitted from the document. */
     private final ErrorCollector errors;
     private final ComposeLoader loader;
     private final Map<String, FlagKeys> flagKeys;
     /** Cached by stack name. */
     private final Map<String, ProblemLocator> locators = new HashMap<>();
+    /** Cached by stack name, because each command needs them more than once. */
+    private final Map<String, Reading> servicesByName = new HashMap<>();
     /** The variables from env files that differ from their raw lines, by the key of their service. */
     private final Map<String, List<DotEnv.Variable>> rewrittenVariables = new LinkedHashMap<>();
     private final Optional<String> name;
@@ -148,7 +154,7 @@ public final class ComposeProject {
     private YamlValue withoutInactiveFiles(YamlValue active) {
         StackNamespace namespace = new StackNamespace(name.orElse(PLACEHOLDER_NAME), active, new WarningCollector());
         return InactiveFiles.remove(namespace,
-                new StackReader(namespace, flagKeys, errors.copy()).read((_, _) -> ByteString.EMPTY),
+                new StackReader(namespace, flagKeys, errors.copy()).readServices(),
                 fullDocument.get(SERVICES).children());
     }
 
@@ -178,7 +184,7 @@ public final class ComposeProject {
         }
         if (input.interpolate()) {
             // Run only to collect warnings, which do not depend on the stack name.
-            StackSpec _ = project.reader(PLACEHOLDER_NAME, errors.copy()).read((_, _) -> ByteString.EMPTY);
+            Reading _ = project.readWithoutContent();
         }
         return project;
     }
@@ -202,11 +208,7 @@ public final class ComposeProject {
      * secrets is not included.
      */
     public String config() {
-        ErrorCollector allErrors = errors.copy();
-        if (context.interpolates()) {
-            StackSpec _ = reader(PLACEHOLDER_NAME, allErrors).read((_, _) -> ByteString.EMPTY);
-        }
-        allErrors.throwIfAny();
+        (context.interpolates() ? readWithoutContent().reader().errors() : errors).throwIfAny();
         YamlValue services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
                 .sortKeys(service.withUnlessEmpty("depends_on",
                         CommonSyntaxes.toKeyListIfNoValues(service.get("depends_on")))));
@@ -255,11 +257,27 @@ public final class ComposeProject {
 
     /** Returns the spec of the stack, validated by the given checks instead of the managers' rules. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
-        StackReader reader = reader(name, errors.copy());
-        StackSpec stack = reader.read(this::readContent);
-        checks.accept(reader, stack);
-        reader.errors().throwIfAny();
-        return omitsFileContent ? withoutPlaceholders(stack) : stack;
+        Reading reading = read(name, this::readContent);
+        checks.accept(reading.reader(), reading.stack());
+        reading.reader().errors().throwIfAny();
+        return omitsFileContent ? withoutPlaceholders(reading.stack()) : reading.stack();
+    }
+
+    private Reading read(String name, BiFunction<String, YamlValue, ByteString> contentReader) {
+        Reading services = servicesByName.computeIfAbsent(name, _ -> {
+            StackReader reader = reader(name, errors.copy());
+            return new Reading(reader.readServices(), reader);
+        });
+        StackReader reader = reader(name, services.reader().errors().copy());
+        return new Reading(reader.withFiles(services.stack(), contentReader), reader);
+    }
+
+    private Reading readWithoutContent() {
+        return read(nameForChecks(), (_, _) -> ByteString.EMPTY);
+    }
+
+    private String nameForChecks() {
+        return name.filter(StackValidation::isValidName).orElse(PLACEHOLDER_NAME);
     }
 
     private ByteString readContent(String section, YamlValue declaration) {
@@ -280,8 +298,7 @@ public final class ComposeProject {
     /** Runs every check that needs no cluster. Without interpolation, only the syntax can be checked. */
     public void check() {
         if (context.interpolates()) {
-            StackSpec _ = stack(name().filter(StackValidation::isValidName).orElse(PLACEHOLDER_NAME),
-                    StackReader::check);
+            StackSpec _ = stack(nameForChecks(), StackReader::check);
         }
         errors.throwIfAny();
     }

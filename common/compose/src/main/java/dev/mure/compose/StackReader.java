@@ -29,12 +29,8 @@ record StackReader(StackNamespace namespace, Map<String, FlagKeys> flagKeys, Err
      */
     private static final String PLACEHOLDER_IMAGE = "image";
 
-    /**
-     * Returns the stack without the parts that have errors.
-     *
-     * @param contentReader returns the content of a secret or config, given its section and its declaration
-     */
-    StackSpec read(BiFunction<String, YamlValue, ByteString> contentReader) {
+    /** Returns the stack without its secrets and configs, and without the parts that have errors. */
+    StackSpec readServices() {
         // An earlier error, such as a misspelled key, may be the cause of a missing image.
         boolean noEarlierErrors = errors.isEmpty();
         YamlValue services = namespace.document().get("services");
@@ -56,6 +52,16 @@ record StackReader(StackNamespace namespace, Map<String, FlagKeys> flagKeys, Err
         errors.run(() -> ServiceAliases.addTo(specs, services, namespace.warnings()));
         return stack.addAllNetworks(NetworkKeys.ownedNetworks(stack.getServicesList(), namespace, errors))
                 .addAllVolumes(BackupKeys.read(namespace, FlagKeys.of(flagKeys, BackupKeys.VOLUMES), errors))
+                .build();
+    }
+
+    /**
+     * Adds the secrets and configs to the result of {@link #readServices}.
+     *
+     * @param contentReader returns the content of a secret or config, given its section and its declaration
+     */
+    StackSpec withFiles(StackSpec stack, BiFunction<String, YamlValue, ByteString> contentReader) {
+        return stack.toBuilder()
                 .addAllSecrets(
                         SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.SECRETS, namespace, contentReader, errors))
                 .addAllConfigs(

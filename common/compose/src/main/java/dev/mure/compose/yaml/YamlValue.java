@@ -93,13 +93,17 @@ public record YamlValue(SourceLocation location, Content content, MergeMode merg
         return content instanceof Mapping;
     }
 
+    // The accessors use no pattern switch, which is slow in the interpreter, where a command runs most of them.
+
     public String text() {
-        return switch (content) {
-            case Scalar text -> text.text();
-            case Null _ -> "";
-            case Sequence _ -> throw error("expected one value, not a list");
-            case Mapping _ -> throw error("expected one value, not KEY: VALUE: put it in quotes if it is one");
-        };
+        if (content instanceof Scalar scalar) {
+            return scalar.text();
+        } else if (isPresent()) {
+            throw error(isList()
+                    ? "expected one value, not a list"
+                    : "expected one value, not KEY: VALUE: put it in quotes if it is one");
+        }
+        return "";
     }
 
     public String textOr(String fallback) {
@@ -108,12 +112,12 @@ public record YamlValue(SourceLocation location, Content content, MergeMode merg
 
     /** Returns the list items. A single scalar counts as a list with one item. */
     public List<YamlValue> items() {
-        return switch (content) {
-            case Sequence list -> list.items();
-            case Null _ -> List.of();
-            case Scalar _ -> List.of(this);
-            case Mapping _ -> throw error("expected a list: begin each entry with \"- \"");
-        };
+        if (content instanceof Sequence list) {
+            return list.items();
+        } else if (isMapping()) {
+            throw error("expected a list: begin each entry with \"- \"");
+        }
+        return isScalar() ? List.of(this) : List.of();
     }
 
     public List<String> strings() {
@@ -121,12 +125,14 @@ public record YamlValue(SourceLocation location, Content content, MergeMode merg
     }
 
     public Map<String, YamlValue> entries() {
-        return switch (content) {
-            case Mapping mapping -> mapping.entries();
-            case Null _ -> Map.of();
-            case Scalar _ -> throw error("expected lines of KEY: VALUE, with a space after the colon");
-            case Sequence _ -> throw error("expected lines of KEY: VALUE, not a list");
-        };
+        if (content instanceof Mapping mapping) {
+            return mapping.entries();
+        } else if (isPresent()) {
+            throw error(isList()
+                    ? "expected lines of KEY: VALUE, not a list"
+                    : "expected lines of KEY: VALUE, with a space after the colon");
+        }
+        return Map.of();
     }
 
     /** Returns the list items or mapping values; empty for a scalar or null. */
@@ -142,7 +148,7 @@ public record YamlValue(SourceLocation location, Content content, MergeMode merg
     }
 
     public boolean has(String key) {
-        return get(key).isPresent();
+        return entries().getOrDefault(key, NULL).isPresent();
     }
 
     /** Returns the value of a key, and throws if it is missing or empty. */

@@ -3,7 +3,6 @@ package dev.mure.features;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -21,15 +20,17 @@ public final class UnknownFields {
      * @param name the name of the message
      */
     public static Optional<String> findFirst(String name, Message message) {
-        if (!message.getUnknownFields().asMap().isEmpty()) {
+        if (!message.getUnknownFields().isEmpty()) {
             return Optional.of(
                     "field " + message.getUnknownFields().asMap().keySet().iterator().next() + " of " + name);
         }
-        for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
-            if (entry.getKey().getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                String path = name + '.' + entry.getKey().getName();
-                for (Object nested : entry.getValue() instanceof List<?> list ? list : List.of(entry.getValue())) {
-                    Optional<String> found = findFirst(path, (Message) nested);
+        // Unlike getAllFields, this spares the reflective calls for all scalar fields.
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                    && (field.isRepeated() || message.hasField(field))) {
+                Object value = message.getField(field);
+                for (Object nested : value instanceof List<?> list ? list : List.of(value)) {
+                    Optional<String> found = findFirst(name + '.' + field.getName(), (Message) nested);
                     if (found.isPresent()) {
                         return found;
                     }

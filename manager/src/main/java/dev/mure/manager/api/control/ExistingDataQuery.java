@@ -56,7 +56,8 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         if (Caller.current().kind() == Caller.Kind.READER) {
             return decision;
         }
-        List<ServiceSpec> specs = startedBy(decision, List.of(spec));
+        ClusterState before = state.get();
+        List<ServiceSpec> specs = startedBy(decision, List.of(spec), before, before.clockMillis());
         if (specs.isEmpty()) {
             return decision;
         }
@@ -71,17 +72,21 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         return surveyPaths(List.of(spec)).inExistingServices(decision);
     }
 
-    /** Also surveys the paths of services that the deployment may remove, because its rollback would bring them back. */
-    public Decision<DeployStackResponse> forDeployment(Decision<DeployStackResponse> deployment, StackSpec stack)
-            throws InterruptedException {
+    /**
+     * Also surveys the paths of services that the deployment may remove, because its rollback would bring them back.
+     *
+     * @param before the state for the dry run that shows which tasks may start
+     */
+    public Decision<DeployStackResponse> forDeployment(Decision<DeployStackResponse> deployment, StackSpec stack,
+            ClusterState before, long nowMillis) throws InterruptedException {
         List<ServiceSpec> specs = new ArrayList<>();
         for (StackService service : stack.getServicesList()) {
             specs.add(service.getSpec().toBuilder().clearLabels()
                     .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack.getName())).build());
         }
-        Map<String, ServiceSpec> withMembers = memberSpecs(state.get(), stack.getName());
+        Map<String, ServiceSpec> withMembers = memberSpecs(before, stack.getName());
         specs.forEach(spec -> withMembers.put(spec.getName(), spec));
-        List<ServiceSpec> starting = startedBy(deployment, specs);
+        List<ServiceSpec> starting = startedBy(deployment, specs, before, nowMillis);
         if (starting.isEmpty()) {
             return deployment;
         }
@@ -119,15 +124,15 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
     }
 
     /** Returns the specs with mounts for which a dry run shows that tasks may start. */
-    private List<ServiceSpec> startedBy(Decision<?> decision, List<ServiceSpec> specs) {
+    private static List<ServiceSpec> startedBy(Decision<?> decision, List<ServiceSpec> specs, ClusterState before,
+            long nowMillis) {
         List<ServiceSpec> mounting =
                 specs.stream().filter(spec -> spec.getTask().getContainer().getMountsCount() > 0).toList();
         if (mounting.isEmpty()) {
             return mounting;
         }
-        ClusterState before = state.get();
         try {
-            ClusterState after = dryRun(decision, before, before.clockMillis());
+            ClusterState after = dryRun(decision, before, nowMillis);
             return mounting.stream().filter(spec -> mayStartTasks(before, after, spec)).toList();
         } catch (RejectedException e) {
             return mounting; // Left to the decision, whose state may be newer.

@@ -58,6 +58,9 @@ public final class PinnedNetworks {
     private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
             throws RejectedException {
         int capacity = NetworkLayouts.subnetLayout(network.getNetwork()).map(SubnetLayout::maxServices).orElse(0);
+        if (state.services().size() < capacity) {
+            return;
+        }
         long others = state.services()
                 .stream()
                 .filter(other -> !other.getId().equals(serviceId) && !other.getRemoved()
@@ -77,7 +80,7 @@ public final class PinnedNetworks {
         List<String> warnings = new ArrayList<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
             ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget()).ifPresent(found -> {
-                List<Member> others = otherMembers(state, serviceId, found);
+                List<Member> others = otherMembers(state, serviceId, spec, network, found);
                 warnings.addAll(aliasesThatAreNames(spec, network, found.getName(), others));
                 warnings.addAll(aliasesTakenOutsideTheStack(spec, network, found.getName(), others));
             });
@@ -88,13 +91,20 @@ public final class PinnedNetworks {
     /** A service with its attachment to one network. */
     private record Member(Service service, NetworkAttachment attachment) {}
 
-    private static List<Member> otherMembers(ClusterState state, String serviceId, NamedObject network) {
-        return state.services().stream()
-                .filter(other -> !other.getRemoved() && !other.getId().equals(serviceId))
-                .sorted(Comparator.comparing(Service::getName))
-                .flatMap(other -> attachment(state, other, network.getId()).stream()
-                        .map(attachment -> new Member(other, attachment)))
-                .toList();
+    /** Returns the other services of the network that share a name or an alias with the spec, sorted by name. */
+    private static List<Member> otherMembers(ClusterState state, String serviceId, ServiceSpec spec,
+            NetworkAttachment own, NamedObject network) {
+        List<Member> members = new ArrayList<>();
+        for (Service other : state.services()) {
+            if (!other.getRemoved() && !other.getId().equals(serviceId)) {
+                attachment(state, other, network.getId())
+                        .filter(theirs -> hasAlias(own, other.getName()) || hasAlias(theirs, spec.getName())
+                                || sharesAlias(own, theirs))
+                        .ifPresent(theirs -> members.add(new Member(other, theirs)));
+            }
+        }
+        members.sort(Comparator.comparing(member -> member.service.getName()));
+        return members;
     }
 
     /** Warns if one of the spec's aliases is another service's name, or the reverse. */
@@ -143,17 +153,34 @@ public final class PinnedNetworks {
         return builder.build();
     }
 
+    // These run for each pair of a stack's services, where streams cost several times as much as loops.
+
     private static Optional<NetworkAttachment> attachment(ClusterState state, Service service, String network) {
-        return state.currentRevision(service)
-                .map(Revision::getTask)
-                .stream()
-                .flatMap(task -> task.getNetworksList().stream())
-                .filter(attachment -> attachment.getTarget().equals(network))
-                .findFirst();
+        for (NetworkAttachment attachment : state.currentRevision(service).orElseGet(Revision::getDefaultInstance)
+                .getTask().getNetworksList()) {
+            if (attachment.getTarget().equals(network)) {
+                return Optional.of(attachment);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean sharesAlias(NetworkAttachment first, NetworkAttachment second) {
+        for (String alias : first.getAliasesList()) {
+            if (hasAlias(second, alias)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean hasAlias(NetworkAttachment network, String name) {
-        return network.getAliasesList().stream().anyMatch(name::equalsIgnoreCase);
+        for (String alias : network.getAliasesList()) {
+            if (name.equalsIgnoreCase(alias)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static String nameOf(ClusterState state, NetworkAttachmentOrBuilder network) {

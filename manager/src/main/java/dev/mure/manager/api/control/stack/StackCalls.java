@@ -94,8 +94,10 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             DeployStackRequest request = images.pin(received);
             ClusterState state = reads.stale();
             Map<String, ResolvedImage> resolved = resolveImages(request, state);
+            Decision<DeployStackResponse> deployment = deployment(request, resolved, state);
+            ClusterState latest = reads.stale();
             return StackTokens.deployment(request, resolved).require(request.getPlanToken(),
-                    deployment(request, resolved, state));
+                    withDataChecks(deployment, request.getStack(), latest, latest.clockMillis()));
         });
         methods.unary(ControlGrpc.getPlanStackMethod(),
                 request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
@@ -127,17 +129,18 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             ClusterState state)
             throws RejectedException, InterruptedException {
         Caller caller = Caller.current();
-        Decision<DeployStackResponse> deployment;
         if (caller.isDeployer()) {
-            deployment = restricted(request, caller).with(resolved);
-        } else {
-            deployment = BackupPasswordCheck.of(
-                    new DeployStack(request, resolved, ids, caller.describe()),
-                    request.getStack().getSecretsList().stream().map(StackFile::getName).toList(), state, reads, agents,
-                    (response, warnings) -> response.toBuilder().addAllWarnings(warnings).build());
+            return restricted(request, caller).with(resolved);
         }
-        return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, request.getStack()),
-                request.getStack());
+        return BackupPasswordCheck.of(new DeployStack(request, resolved, ids, caller.describe()),
+                request.getStack().getSecretsList().stream().map(StackFile::getName).toList(), state, reads, agents,
+                (response, warnings) -> response.toBuilder().addAllWarnings(warnings).build());
+    }
+
+    private Decision<DeployStackResponse> withDataChecks(Decision<DeployStackResponse> deployment, StackSpec stack,
+            ClusterState state, long nowMillis) throws InterruptedException {
+        return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, stack, state, nowMillis),
+                stack);
     }
 
     private RestrictedDeployment restricted(DeployStackRequest request, Caller deployer) {
@@ -193,7 +196,10 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         DeployStack.checkStructure(request.getStack());
         ClusterState afterPush = AssumedPushes.apply(state, request.getStack(), pushes, now);
         Map<String, ResolvedImage> resolved = resolveImages(request, afterPush);
-        DecisionResult<DeployStackResponse> dryRun = deployment(request, resolved, afterPush).decide(afterPush, now);
+        // The checks begin with the same dry run, which is most of a plan's cost.
+        DecisionResult<DeployStackResponse> dryRun =
+                withDataChecks(new MemoizedDecision<>(deployment(request, resolved, afterPush)), request.getStack(),
+                        afterPush, now).decide(afterPush, now);
         DeployStackResponse planned = dryRun.response();
         return PlanStackResponse.newBuilder()
                 .setPlanToken(StackTokens.deployment(request, resolved).issue(afterPush, dryRun, now))

@@ -11,11 +11,6 @@ import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.InterruptHooks;
-import dev.mure.cli.process.RandomIds;
-import dev.mure.cli.process.Screen;
-import dev.mure.cli.process.StandardStream;
-import dev.mure.cli.process.TimeSource;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.text.NameSuggestion;
 import dev.mure.features.MureVersion;
@@ -44,12 +39,7 @@ public final class Mure {
 
     /** Runs one command and exits with its exit code. */
     public static void main(String[] arguments) {
-        CliEnvironment environment =
-                new CliEnvironment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
-                        TimeSource.SYSTEM,
-                        RandomIds.UUIDS,
-                        Screen.SYSTEM, InterruptHooks.SYSTEM);
-        ExitCode exitCode = new Mure(environment).run(arguments);
+        ExitCode exitCode = new Mure(CliEnvironment.ofThisProcess(System.getenv())).run(arguments);
         if (exitCode == ExitCode.OK) {
             // No System.exit: a training run for the AOT cache must exit normally.
             return;

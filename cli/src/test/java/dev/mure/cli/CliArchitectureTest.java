@@ -55,8 +55,10 @@ class CliArchitectureTest {
 
     @Test
     void loadsTheLabOnlyForLabCommands() {
-        noClasses().that().resideOutsideOfPackage("..command.lab..").should().dependOnClassesThat()
-                .resideInAPackage("dev.mure.lab..").check(CLASSES);
+        noClasses().that().resideOutsideOfPackage("..command.lab..").and().doNotBelongToAnyOf(ClientTraining.class)
+                .should().dependOnClassesThat().resideInAPackage("dev.mure.lab..")
+                .orShould().dependOnClassesThat().belongToAnyOf(ClientTraining.class)
+                .because("only the training, which no command loads, may use it too").check(CLASSES);
         noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
                 .because("that client needs gRPC, and is not on the class path").check(CLASSES);
     }

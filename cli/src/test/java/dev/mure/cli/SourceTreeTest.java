@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SourceTreeTest {
 
     private static final Instant PAST = Instant.parse("2020-01-01T00:00:00Z");
+    private static final String CHECKS_CACHE = "runs aot-cache cli\n";
 
     @TempDir
     private Path directory;
@@ -44,7 +45,7 @@ class SourceTreeTest {
                 for pom; do case $pom in */pom.xml) dist=${pom%/*}/cli/target/mure ;; esac; done
                 rm -rf "$dist"
                 mkdir -p "$dist/bin" "$dist/lib"
-                printf '#!/bin/sh\\necho runs "$@"\\n' >"$dist/bin/mure"
+                printf '#!/bin/sh\\necho runs "$@"\\n: >"${0%%/*}/../lib/cli-25-jars.aot"\\n' >"$dist/bin/mure"
                 chmod +x "$dist/bin/mure"
                 echo jars >"$dist/lib/build"
                 """);
@@ -56,7 +57,17 @@ class SourceTreeTest {
         Path linkToLink = Files.createSymbolicLink(directory.resolve("m"), Path.of("mure"));
 
         assertThat(run(link)).endsWith("runs node ls\n");
-        assertThat(run(linkToLink)).isEqualTo("runs node ls\n");
+        assertThat(run(linkToLink)).isEqualTo(CHECKS_CACHE + "runs node ls\n");
+    }
+
+    @Test
+    void createsTheCacheOnceAfterABuildByMavenAlone() throws Exception {
+        Process maven = new ProcessBuilder(directory + "/bin/mvn", tree + "/pom.xml").start();
+        assertThat(maven.waitFor()).isZero();
+
+        assertThat(run(tree.resolve("mure"))).startsWith("mure: creating the start-up cache")
+                .endsWith(CHECKS_CACHE + "runs node ls\n");
+        assertThat(run(tree.resolve("mure"))).isEqualTo("runs node ls\n");
     }
 
     @Test
@@ -106,7 +117,7 @@ class SourceTreeTest {
         Files.setLastModifiedTime(copy.resolve("cli/target/mure/lib/build"), FileTime.from(PAST));
         Files.setLastModifiedTime(copy.resolve("cli/target/mure/sources"), FileTime.from(PAST));
 
-        assertThat(run(copy.resolve("mure"))).isEqualTo("runs node ls\n");
+        assertThat(run(copy.resolve("mure"))).isEqualTo(CHECKS_CACHE + "runs node ls\n");
 
         backdate(copy);
         Files.writeString(copy.resolve("cli/pom.xml"), "<project>changed</project>");
@@ -139,7 +150,7 @@ class SourceTreeTest {
         } finally {
             process.destroyForcibly();
         }
-        return Files.readString(output).replaceAll("(?m)^runs aot-cache\n", "");
+        return Files.readString(output);
     }
 
     private static void copy(Path from, Path to) throws IOException {

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,6 +48,20 @@ class AotCacheIT {
         assertThat(output).content()
                 .containsPattern("-XX:AOTCache=\\S+/" + program + "-")
                 .containsPattern("\n[Mm]ure [0-9]");
+    }
+
+    /** The JVM loads all classes of a cache at its start, so any command shows what the training has covered. */
+    @Test
+    void theClientsCacheCoversStacksAndConnections() throws Exception {
+        Path log = directory.resolve("log");
+        ProcessBuilder builder = new ProcessBuilder(LAUNCHER.toString(), "--version");
+        builder.environment().put("_JAVA_OPTIONS", "-Xlog:class+load:file=" + log + ":none");
+        assertThat(builder.start().waitFor()).isZero();
+
+        assertThat(Files.readAllLines(log)).containsAll(Stream
+                .of("dev.mure.compose.yaml.YamlWriter", "dev.mure.v1.StackChange", "dev.mure.v1.ServiceView",
+                        "sun.security.ssl.Finished")
+                .map(name -> name + " source: shared objects file").toList());
     }
 
     /** Caches are selected by this id, because the JVM might accept another build's cache and run its classes. */

@@ -3,6 +3,7 @@ package dev.mure.lab;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.FilenameFilter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,11 +35,17 @@ class DistributionTest {
                 case $argument in
                     demo)
                         echo demo >>"$MURE_JAVA_HOME/training-runs"
-                        for main in cli.Mure manager.ManagerMain agent.AgentMain; do
+                        for main in manager.ManagerMain agent.AgentMain; do
                             echo classes >"$MURE_AOT_RECORD/dev.mure.$main.$$"
                         done
                         eval "${END_OF_DEMO:-}"
                         ;;
+                    *.ClientTraining)
+                        echo client >>"$MURE_JAVA_HOME/training-runs"
+                        echo classes >"$recording"
+                        eval "${END_OF_CLIENT:-}"
+                        ;;
+                    -XX:AOTConfiguration=*) recording=${argument#*=} ;;
                     -XX:AOTCache=*/cache) echo classes >"${argument#*=}" ;;
                 esac
             done
@@ -58,19 +65,20 @@ class DistributionTest {
             callers.shutdown();
         }
 
-        assertThat(jdk.resolve("training-runs")).hasContent("demo");
+        assertThat(jdk.resolve("training-runs")).hasContent("client\ndemo");
         assertThat(home.resolve("lib").toFile().list()).contains("cli-25-1.aot", "manager-25-1.aot", "agent-25-1.aot");
         assertThat(home.resolve("bin").toFile().list()).containsExactly("mure");
     }
 
     /** The fake manager writes no recording, like one that is killed. */
     @ParameterizedTest
-    @CsvSource({"exit 0, false", "exit 1, true", "bin/mure manager, true"})
-    void anIncompleteTrainingWarnsButKeepsItsCaches(String endOfDemo, boolean warns, @TempDir Path home,
+    @CsvSource({"END_OF_DEMO, exit 0, false", "END_OF_DEMO, exit 1, true", "END_OF_DEMO, bin/mure manager, true",
+        "END_OF_CLIENT, exit 1, true"})
+    void anIncompleteTrainingWarnsButKeepsItsCaches(String variable, String end, boolean warns, @TempDir Path home,
             @TempDir Path jdk) throws Exception {
         install(home, jdk);
         ProcessBuilder builder = new ProcessBuilder("bin/mure", "aot-cache").directory(home.toFile());
-        builder.environment().putAll(Map.of("MURE_JAVA_HOME", jdk.toString(), "END_OF_DEMO", endOfDemo));
+        builder.environment().putAll(Map.of("MURE_JAVA_HOME", jdk.toString(), variable, end));
 
         Process launcher = builder.start();
 
@@ -78,6 +86,22 @@ class DistributionTest {
                 .matches(warns ? "mure: the training run above was incomplete.*" : "");
         assertThat(launcher.waitFor()).isZero();
         assertThat(home.resolve("lib").toFile().list((directory, name) -> name.contains(".aot"))).hasSize(3);
+    }
+
+    @Test
+    void createsOnlyMissingCachesAndDeletesThoseOfOtherBuilds(@TempDir Path home, @TempDir Path jdk) throws Exception {
+        install(home, jdk);
+        write(home.resolve("lib/manager-25-0.aot"), "classes");
+        ProcessBuilder builder = new ProcessBuilder().directory(home.toFile());
+        builder.environment().put("MURE_JAVA_HOME", jdk.toString());
+        FilenameFilter caches = (directory, name) -> name.contains(".aot");
+
+        assertThat(builder.command("bin/mure", "aot-cache", "cli").start().waitFor()).isZero();
+        assertThat(home.resolve("lib").toFile().list(caches)).containsExactly("cli-25-1.aot");
+
+        assertThat(builder.command("bin/mure", "aot-cache").start().waitFor()).isZero();
+        assertThat(home.resolve("lib").toFile().list(caches)).hasSize(3);
+        assertThat(jdk.resolve("training-runs")).hasContent("client\ndemo");
     }
 
     private static void install(Path home, Path jdk) throws IOException {

@@ -4,7 +4,6 @@ import dev.mure.docker.DockerText;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /** Formats published ports for tables. */
@@ -27,7 +26,10 @@ public final class PortListText {
      */
     public static String printRanges(List<IngressPort> ports) {
         List<IngressPort> sorted = new ArrayList<>(ports);
-        sorted.sort(Comparator.comparing(IngressPort::getProtocol).thenComparingInt(IngressPort::getPublishedPort));
+        // The lambdas of Comparator.comparing are serializable, so the AOT cache cannot hold them.
+        sorted.sort((left, right) -> left.getProtocol() == right.getProtocol()
+                ? Integer.compare(left.getPublishedPort(), right.getPublishedPort())
+                : left.getProtocol().compareTo(right.getProtocol()));
         StringBuilder text = new StringBuilder();
         int from = 0;
         for (int i = 1; i <= sorted.size(); i++) {

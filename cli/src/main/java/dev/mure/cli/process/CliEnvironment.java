@@ -23,6 +23,12 @@ public record CliEnvironment(InputStream in, PrintStream out, PrintStream err, M
         TimeSource time,
         RandomIds ids, Screen screen, InterruptHooks interrupts) {
 
+    /** Returns the streams, clocks and terminal of this process, with the given variables. */
+    public static CliEnvironment ofThisProcess(Map<String, String> variables) {
+        return new CliEnvironment(System.in, StandardStream.out(), StandardStream.err(), variables, TimeSource.SYSTEM,
+                RandomIds.UUIDS, Screen.SYSTEM, InterruptHooks.SYSTEM);
+    }
+
     /** Returns a copy with the variable set. */
     public CliEnvironment withVariable(String name, String value) {
         Map<String, String> updated = new HashMap<>(variables);

@@ -25,7 +25,6 @@ public final class BenchMain {
         Map<String, Benchmark> benchmarks = new TreeMap<>(Map.ofEntries(
                 Map.entry("rolling-update", new RollingUpdateBenchmark()),
                 Map.entry("failover", new FailoverBenchmark()),
-                Map.entry("cli", new CliBenchmark()),
                 Map.entry("lab", new LabBenchmark()),
                 Map.entry("commit", new CommitBenchmark()),
                 Map.entry("cold-start", new ColdStartBenchmark()),

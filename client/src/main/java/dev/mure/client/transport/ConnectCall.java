@@ -1,11 +1,13 @@
 package dev.mure.client.transport;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,7 @@ public final class ConnectCall implements Closeable {
     /** The codec for JSON messages. */
     public static final String JSON = "json";
 
-    private static final int SLICE_BYTES = 16 << 10;
+    private static final int FIRST_BUFFER_BYTES = 1 << 20;
     private static final int COMPRESSED = 1;
     private static final int END_OF_STREAM = 2;
     /** Mure's extension: a keep-alive on a bidirectional stream. */
@@ -153,18 +155,21 @@ public final class ConnectCall implements Closeable {
         return connection.body().available() > 0;
     }
 
-    /** Reads in slices, so that a large message may be slow, and a bogus length costs no memory. */
+    /** A large message may be slow. Its buffer grows as it arrives, so that a bogus length costs little memory. */
     private ByteString readFully(int length, Duration idleTimeout) throws IOException {
-        ByteString bytes = ByteString.EMPTY;
-        while (bytes.size() < length) {
+        byte[] bytes = new byte[Math.min(length, FIRST_BUFFER_BYTES)];
+        for (int size = 0; size < length;) {
+            if (size == bytes.length) {
+                bytes = Arrays.copyOf(bytes, Math.min(length, 2 * size));
+            }
             connection.setTimeout(idleTimeout);
-            byte[] slice = connection.body().readNBytes(Math.min(length - bytes.size(), SLICE_BYTES));
-            if (slice.length == 0) {
+            int count = connection.body().read(bytes, size, Math.min(bytes.length - size, FIRST_BUFFER_BYTES));
+            if (count < 0) {
                 throw new EOFException("the stream ended unexpectedly");
             }
-            bytes = bytes.concat(ByteString.copyFrom(slice));
+            size += count;
         }
-        return bytes;
+        return UnsafeByteOperations.unsafeWrap(bytes);
     }
 
     /** Sends a message on a bidirectional stream. Thread-safe, as are {@link #halfClose} and {@link #ping}. */

@@ -94,17 +94,26 @@ final class ResponseDecoder extends InputStream {
         if (remaining == 0) {
             return -1;
         }
-        if (!buffer.hasRemaining() && !fill()) {
-            if (remaining == UNTIL_CLOSED) {
-                return -1;
+        int wanted = remaining == UNTIL_CLOSED ? length : (int) Math.min(length, remaining);
+        int count = readBuffered(destination, offset, wanted);
+        if (remaining != UNTIL_CLOSED) {
+            if (count < 0) {
+                throw truncated();
             }
-            throw truncated();
-        }
-        int count = Math.min(length, buffer.remaining());
-        if (remaining > 0) {
-            count = (int) Math.min(count, remaining);
             remaining -= count;
         }
+        return count;
+    }
+
+    /** Bypasses the buffer for a large read, which saves system calls. */
+    private int readBuffered(byte[] destination, int offset, int length) throws IOException {
+        if (!buffer.hasRemaining() && length >= buffer.capacity()) {
+            return readChannel(ByteBuffer.wrap(destination, offset, length));
+        }
+        if (!buffer.hasRemaining() && !fill()) {
+            return -1;
+        }
+        int count = Math.min(length, buffer.remaining());
         buffer.get(destination, offset, count);
         return count;
     }
@@ -168,11 +177,17 @@ final class ResponseDecoder extends InputStream {
     private boolean fill() throws IOException {
         buffer.clear();
         try {
-            return channel.read(buffer) > 0;
-        } catch (IOException e) {
-            throw watchdog.explain(e);
+            return readChannel(buffer) > 0;
         } finally {
             buffer.flip();
+        }
+    }
+
+    private int readChannel(ByteBuffer destination) throws IOException {
+        try {
+            return channel.read(destination);
+        } catch (IOException e) {
+            throw watchdog.explain(e);
         }
     }
 

@@ -12,6 +12,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,21 @@ class HttpConnectionTest {
         for (String body : new String[]{"one", "two", "", "four"}) {
             assertThat(connection.exchange(Request.get("/")).text()).isEqualTo(body);
         }
+    }
+
+    @Test
+    void aReadThatIsLargerThanTheBufferStopsAtTheEndOfItsChunk() throws IOException {
+        String chunk = "0123456789".repeat(5_000);
+        new Thread(new FutureTask<>(() -> {
+            respond("HTTP/1.1 200 OK|Transfer-Encoding: chunked||" + ("c350|" + chunk + "|").repeat(2) + "0||");
+            return null;
+        })).start();
+        connection.send(Request.get("/"));
+        byte[] body = new byte[3 * chunk.length()];
+
+        int size = connection.body().readNBytes(body, 0, body.length);
+
+        assertThat(new String(body, 0, size, StandardCharsets.US_ASCII)).isEqualTo(chunk + chunk);
     }
 
     @ParameterizedTest

@@ -12,7 +12,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -97,7 +96,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> forwardInput(call));
         try {
             for (Message next = call.read(); next != null; next = call.read()) {
-                write(StreamFrame.of(StreamFrame.MESSAGE, codec.serialize(next).toByteArray()));
+                write(StreamFrame.wrap(codec.serialize(next)));
             }
             write(ConnectBridge.successFrame());
         } catch (StatusException e) {
@@ -171,7 +170,12 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         int offset = 0;
         while (offset < count) {
             if (!received.hasRemaining()) {
-                fill();
+                if (count - offset >= received.capacity()) {
+                    // Bypassing the buffer saves system calls.
+                    offset += fill(ByteBuffer.wrap(bytes).slice(offset, count - offset));
+                    continue;
+                }
+                fill(received);
             }
             int length = Math.min(count - offset, received.remaining());
             received.get(bytes, offset, length);
@@ -180,25 +184,27 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         return bytes;
     }
 
-    private void fill() throws IOException {
-        BufferUtil.clear(received);
-        int count = getEndPoint().fill(received);
+    /** Replaces the content of the buffer, and returns its new size. */
+    private int fill(ByteBuffer buffer) throws IOException {
+        BufferUtil.clear(buffer);
+        int count = getEndPoint().fill(buffer);
         while (count == 0) {
             try (Blocker.Callback readable = Blocker.callback()) {
                 getEndPoint().fillInterested(readable);
                 readable.block();
             }
-            count = getEndPoint().fill(received);
+            count = getEndPoint().fill(buffer);
         }
         if (count < 0) {
             throw new EOFException("the connection was closed");
         }
+        return count;
     }
 
     /** Blocks until the bytes are written, so that a slow client applies backpressure to the task. */
-    private synchronized void write(ByteBuffer bytes) throws IOException {
+    private synchronized void write(ByteBuffer... bytes) throws IOException {
         try (Blocker.Callback written = Blocker.callback()) {
-            getEndPoint().write(written, Objects.requireNonNull(bytes));
+            getEndPoint().write(written, bytes);
             written.block();
         }
     }

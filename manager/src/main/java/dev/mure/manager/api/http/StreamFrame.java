@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The frame around each message of a stream: one byte of flags, four bytes of length, then the message. */
 final class StreamFrame {
@@ -20,8 +22,19 @@ final class StreamFrame {
 
     /** Writes a message without copying it. */
     static void write(ByteString message, OutputStream out) throws IOException {
-        out.write(ByteBuffer.allocate(HEADER_BYTES).put(MESSAGE).putInt(message.size()).array());
+        out.write(header(message).array());
         message.writeTo(out);
+    }
+
+    /** Returns the parts of a message's frame, without copying the message. */
+    static ByteBuffer[] wrap(ByteString message) {
+        List<ByteBuffer> parts = new ArrayList<>(message.asReadOnlyByteBufferList());
+        parts.addFirst(header(message));
+        return parts.toArray(ByteBuffer[]::new);
+    }
+
+    private static ByteBuffer header(ByteString message) {
+        return ByteBuffer.allocate(HEADER_BYTES).put(MESSAGE).putInt(message.size()).flip();
     }
 
     static ByteBuffer of(byte flags, byte[] message) {

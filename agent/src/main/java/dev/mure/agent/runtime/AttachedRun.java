@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime;
 
+import dev.mure.node.ChunkSize;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.RunCommand;
 import dev.mure.v1.SecretReference;
@@ -25,6 +26,9 @@ public final class AttachedRun implements RunningCommand {
 
     private final RunCommand request;
     private final Runnable onClose;
+
+    /** The limit of the stream's last read, which applies to the output that is read ahead. */
+    private volatile int chunkBytes = ChunkSize.SMALL_BYTES;
 
     // Guarded by this.
     private final List<TaskOutput> unread = new ArrayList<>();
@@ -127,7 +131,8 @@ public final class AttachedRun implements RunningCommand {
 
     private void forwardOutput(RunningCommand connection, BooleanSupplier hasExited) {
         try (connection) {
-            for (TaskOutput output = connection.read(); !output.hasExitCode(); output = connection.read()) {
+            TaskOutput output = connection.read(chunkBytes);
+            for (; !output.hasExitCode(); output = connection.read(chunkBytes)) {
                 enqueue(output, hasExited);
             }
         } catch (IOException | ContainerRuntimeException e) {
@@ -164,6 +169,12 @@ public final class AttachedRun implements RunningCommand {
         }
         notifyAll();
         return unread.removeFirst();
+    }
+
+    @Override
+    public TaskOutput read(int maxBytes) throws InterruptedException {
+        chunkBytes = maxBytes;
+        return read();
     }
 
     @Override

@@ -10,6 +10,11 @@ public interface RunningCommand extends AutoCloseable {
     /** Returns the next output; the last one is the exit code. */
     TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException;
 
+    /** Like {@link #read()}, for a caller that accepts more than the usual amount of data at once. */
+    default TaskOutput read(int maxBytes) throws IOException, ContainerRuntimeException, InterruptedException {
+        return read();
+    }
+
     /** Sends input, the end of input, or a terminal resize. */
     void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException;
 

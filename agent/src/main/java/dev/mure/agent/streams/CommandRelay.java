@@ -2,6 +2,7 @@ package dev.mure.agent.streams;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.node.ChunkSize;
 import dev.mure.node.InputWindow;
 import dev.mure.trust.grpc.BulkWindows;
 import dev.mure.v1.AgentStreamMessage;
@@ -36,15 +37,17 @@ final class CommandRelay {
     private final BlockingQueue<TaskInput> unwritten = new LinkedBlockingQueue<>();
     private final InputWindow window = new InputWindow(MAX_UNWRITTEN);
     private final Semaphore largeWindows;
+    private final Semaphore largeChunks;
     /** Fair, so that endless output does not hold up the input that would stop it. */
     private final Lock sending = new ReentrantLock(true);
 
     CommandRelay(RunningCommand command, BlockingClientCall<AgentStreamMessage, TaskInput> call, boolean acknowledges,
-            Semaphore largeWindows) {
+            Semaphore largeWindows, Semaphore largeChunks) {
         this.command = command;
         this.call = call;
         this.acknowledges = acknowledges;
         this.largeWindows = largeWindows;
+        this.largeChunks = largeChunks;
     }
 
     /** Returns when the manager has ended the call. */
@@ -107,9 +110,10 @@ final class CommandRelay {
 
     private void forwardOutput() {
         try {
-            try {
-                TaskOutput output = command.read();
-                for (; !output.hasExitCode() && !output.hasTrouble(); output = command.read()) {
+            try (ChunkSize size = new ChunkSize(largeChunks)) {
+                TaskOutput output = command.read(size.maxBytes());
+                for (; !output.hasExitCode() && !output.hasTrouble(); output = command.read(size.maxBytes())) {
+                    size.onMessage(output.getSerializedSize());
                     send(output);
                 }
                 send(output);

@@ -1,10 +1,10 @@
 package dev.mure.agent.streams;
 
 import com.google.protobuf.ByteString;
+import dev.mure.node.ChunkReader;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -14,17 +14,15 @@ import java.time.Duration;
 final class PortConnection implements AutoCloseable {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    private static final int CHUNK_BYTES = 1 << 15;
 
     private final Socket socket;
-    private final InputStream in;
+    private final ChunkReader chunks;
     private final OutputStream out;
-    private final byte[] chunk = new byte[CHUNK_BYTES];
     private boolean hasInput;
 
     private PortConnection(Socket socket) throws IOException {
         this.socket = socket;
-        this.in = socket.getInputStream();
+        this.chunks = new ChunkReader(socket.getInputStream());
         this.out = socket.getOutputStream();
     }
 
@@ -40,11 +38,11 @@ final class PortConnection implements AutoCloseable {
     }
 
     /** Returns the next chunk from the task, or an end marker at the end of the stream. */
-    TaskOutput read() throws IOException {
-        int count = in.read(chunk);
-        return count < 0
+    TaskOutput read(int maxBytes) throws IOException {
+        ByteString chunk = ByteString.copyFrom(chunks.read(maxBytes));
+        return chunk.isEmpty()
                 ? TaskOutput.newBuilder().setEnd(true).build()
-                : TaskOutput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build();
+                : TaskOutput.newBuilder().setData(chunk).build();
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.node.ChunkSize;
 import dev.mure.trust.grpc.BulkCalls;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
 public final class TaskStreams implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
-    /** The number of streams that may buffer megabytes of input. */
+    /** The number of streams that may buffer megabytes of input, and of those that may send large messages. */
     public static final int MAX_BULK_STREAMS = 8;
     /** Each stream uses up to three threads and some buffers. */
     private static final int MAX_STREAMS = 1_000;
@@ -61,6 +62,7 @@ public final class TaskStreams implements AutoCloseable {
     private final Optional<SavedLogs> savedLogs;
     private final Semaphore permits = new Semaphore(MAX_STREAMS);
     private final Semaphore largeInputWindows = new Semaphore(MAX_BULK_STREAMS);
+    private final Semaphore largeOutputChunks = new Semaphore(MAX_BULK_STREAMS);
     /** The connections to ports, by the ids of their streams. */
     private final Map<String, PortConnection> connections = new ConcurrentHashMap<>();
     private final ExecutorService executor =
@@ -299,7 +301,8 @@ public final class TaskStreams implements AutoCloseable {
                 if (announces) {
                     send(call, TaskOutput.getDefaultInstance());
                 }
-                new CommandRelay(command, call, request.getAcknowledgeInput(), largeInputWindows).run();
+                new CommandRelay(command, call, request.getAcknowledgeInput(), largeInputWindows, largeOutputChunks)
+                        .run();
             } finally {
                 resource.release();
             }
@@ -356,11 +359,12 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Returns false if the call was cancelled before the end of the output. */
-    private static boolean forwardPortOutput(PortConnection connection,
+    private boolean forwardPortOutput(PortConnection connection,
             BlockingClientCall<AgentStreamMessage, TaskInput> call) {
-        try {
-            TaskOutput output = connection.read();
-            for (; !output.getEnd(); output = connection.read()) {
+        try (ChunkSize size = new ChunkSize(largeOutputChunks)) {
+            TaskOutput output = connection.read(size.maxBytes());
+            for (; !output.getEnd(); output = connection.read(size.maxBytes())) {
+                size.onMessage(output.getSerializedSize());
                 send(call, output);
             }
             send(call, output);

@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.node.ChunkSize;
 import dev.mure.node.InputWindow;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
@@ -160,6 +161,29 @@ class TaskStreamsTest {
         }
     }
 
+    @Test
+    @Timeout(60)
+    void letsAFewCommandsSendLargeMessages() throws Exception {
+        Manager manager = new Manager();
+        String address = InProcessServerBuilder.generateName();
+        Server server = InProcessServerBuilder.forName(address).addService(manager).build().start();
+        try (TaskStreams streams = new TaskStreams(new FakeRuntime(), () -> new NodeScope("cluster", "node"),
+                name -> InProcessChannelBuilder.forName(name).build())) {
+            for (int stream = 0; stream <= TaskStreams.MAX_BULK_STREAMS; stream++) {
+                streams.openRun(OpenStream.newBuilder().setManagerAddress(address).build(), new FastWriter());
+
+                int size = 0;
+                for (int message = 0; message <= FastWriter.CHUNKS; message++) {
+                    size = manager.received.take().getOutput().getData().size();
+                }
+
+                assertThat(size).isEqualTo(stream < TaskStreams.MAX_BULK_STREAMS ? 255 << 10 : 32 << 10);
+            }
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
     /** A task's port, with the agent's streams and a manager that they call. */
     private static final class ForwardedPort implements AutoCloseable {
         /** Small, so that unread input stays in the agent's socket. */
@@ -219,6 +243,31 @@ class TaskStreamsTest {
         public void close() {
             closed.countDown();
         }
+    }
+
+    /** Outputs some chunks that are as large as its caller accepts, and keeps running. */
+    private static final class FastWriter implements RunningCommand {
+
+        static final int CHUNKS = 20;
+
+        private final Semaphore chunks = new Semaphore(CHUNKS);
+
+        @Override
+        public TaskOutput read() throws InterruptedException {
+            return read(ChunkSize.SMALL_BYTES);
+        }
+
+        @Override
+        public TaskOutput read(int maxBytes) throws InterruptedException {
+            chunks.acquire();
+            return TaskOutput.newBuilder().setData(ByteString.copyFrom(new byte[maxBytes])).build();
+        }
+
+        @Override
+        public void write(TaskInput input) {}
+
+        @Override
+        public void close() {}
     }
 
     private static final class Manager extends DispatchGrpc.DispatchImplBase

@@ -14,8 +14,10 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -94,6 +96,21 @@ class ClientCertificateIT {
                 "'mure swarm join-token' is not allowed for read-only operator bob");
         assertRejected(bob.run("swarm", "client-certificate", "--role", "admin", "bob"),
                 "'mure swarm client-certificate' is not allowed for read-only operator bob");
+    }
+
+    /** The messages grow beyond TLS records and the buffers of both ends. */
+    @Test
+    void bulkDataReturnsIntactFromACommandOverTlsAndTheSocket() throws IOException {
+        MureCli remote = operator("bulk", "admin");
+        remote.run("service", "create", "--name", "bulk", "--update-monitor", "1s", "redis:3.0.6").succeeded();
+        byte[] data = new byte[10_000_001];
+        new Random(1).nextBytes(data);
+        Path file = Files.write(directory.path().resolve("data"), data);
+
+        for (MureCli cli : List.of(remote, SHARED.get().cli())) {
+            cli.with("FILE", file.toString()).type("mure exec -i bulk cat <$FILE | cmp - $FILE").succeeded();
+        }
+        remote.run("service", "rm", "bulk").succeeded();
     }
 
     @Test

@@ -4,10 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
 import dev.mure.agent.runtime.RunningCommand;
-import dev.mure.agent.runtime.docker.LogFrameDecoder.Frame;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.node.ChunkReader;
+import dev.mure.node.ChunkSize;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -41,7 +42,6 @@ final class DockerExec implements RunningCommand {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final int MAX_HEAD_BYTES = 16 << 10;
-    private static final int BUFFER_BYTES = 1 << 15;
     private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] (\\d{3})");
     /** Detaching cannot be turned off, and the default keys begin with Ctrl-P, which shells use. */
     private static final String DETACH_KEYS = "ctrl-%5E,ctrl-_,ctrl-%5E,ctrl-%40";
@@ -56,10 +56,8 @@ final class DockerExec implements RunningCommand {
     private final boolean mainProcess;
     private final SocketChannel channel;
     private final InputStream in;
-    private final byte[] buffer = new byte[BUFFER_BYTES];
-    /** Unread bytes of the current frame. A terminal's output has no frames. */
-    private long frameRemaining;
-    private boolean stderrFrame;
+    private final ExecOutput output;
+    private final ChunkReader chunks;
     private Optional<String> startError = Optional.empty();
 
     private DockerExec(EngineConnection engine, String id, boolean terminal, boolean mainProcess,
@@ -70,7 +68,8 @@ final class DockerExec implements RunningCommand {
         this.terminal = terminal;
         this.channel = channel;
         this.in = new BufferedInputStream(Channels.newInputStream(channel));
-        this.frameRemaining = terminal ? Long.MAX_VALUE : 0;
+        this.output = new ExecOutput(in, terminal);
+        this.chunks = new ChunkReader(output);
     }
 
     /**
@@ -171,32 +170,21 @@ final class DockerExec implements RunningCommand {
 
     @Override
     public TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException {
-        int count = fillBuffer();
-        if (count < 0) {
+        return read(ChunkSize.SMALL_BYTES);
+    }
+
+    @Override
+    public TaskOutput read(int maxBytes) throws IOException, ContainerRuntimeException, InterruptedException {
+        ByteString chunk = ByteString.copyFrom(chunks.read(maxBytes));
+        if (chunk.isEmpty()) {
             return mainProcess ? TaskOutput.newBuilder().setExitCode(0).build() : readExitCode();
         }
-        ByteString chunk = ByteString.copyFrom(buffer, 0, count);
         if (chunk.startsWith(START_ERROR_PREFIX)) {
             startError = Optional.of(chunk.toStringUtf8());
         }
-        return stderrFrame
+        return output.isStderr()
                 ? TaskOutput.newBuilder().setErrorData(chunk).build()
                 : TaskOutput.newBuilder().setData(chunk).build();
-    }
-
-    /** Reads the output that has arrived, up to the end of a frame. Returns -1 at the end of the output. */
-    private int fillBuffer() throws IOException {
-        while (frameRemaining == 0) {
-            Frame frame = LogFrameDecoder.nextFrame(in).orElse(null);
-            if (frame == null) {
-                return -1;
-            }
-            stderrFrame = frame.isStderr();
-            frameRemaining = frame.length();
-        }
-        int count = in.read(buffer, 0, (int) Math.min(frameRemaining, buffer.length));
-        frameRemaining -= Math.max(0, count);
-        return count;
     }
 
     /**

@@ -10,6 +10,8 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Terminal;
+import dev.mure.node.ChunkReader;
+import dev.mure.node.ChunkSize;
 import dev.mure.node.InputWindow;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
@@ -17,6 +19,7 @@ import dev.mure.v1.TaskOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,9 +29,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects this process's input, outputs and terminal to a command in the cluster, for {@code exec} and {@code run}. */
 final class CommandSession {
-    private static final int CHUNK_BYTES = 1 << 14;
-    /** Input that the command does not read must not fill the connection: pings and the end of the call are behind it. */
-    private static final int MAX_UNACKNOWLEDGED_CHUNKS = 32;
+    /**
+     * Input that the command does not read must not fill the connection: pings and the end of the call are behind it.
+     * This many large chunks fit into an agent's large window.
+     */
+    private static final int MAX_UNACKNOWLEDGED_CHUNKS = 16;
     /** An older agent sends nothing until the command has output. */
     private static final int FIRST_RESPONSE_SECONDS = 3;
 
@@ -38,6 +43,7 @@ final class CommandSession {
     private final InputWindow inputWindow = new InputWindow(MAX_UNACKNOWLEDGED_CHUNKS);
     /** True if the first response is empty, by which the agent announces acknowledgements. */
     private final CompletableFuture<Boolean> acknowledges = new CompletableFuture<>();
+    private volatile int chunkBytes = ChunkSize.SMALL_BYTES;
 
     /** @param inputRequest wraps input in the call's request type */
     CommandSession(Invocation invocation, List<String> commandLine, Function<TaskInput, Message> inputRequest) {
@@ -118,7 +124,7 @@ final class CommandSession {
                     case EXIT_CODE -> {
                         return ExitCode.ofProcess(output.getExitCode());
                     }
-                    case KIND_NOT_SET -> inputWindow.acknowledge(output.getInputWindowBytes());
+                    case KIND_NOT_SET -> onAcknowledgement(output.getInputWindowBytes());
                     default -> {
                         // Ignore output kinds from a newer manager.
                     }
@@ -129,6 +135,11 @@ final class CommandSession {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
                     "the connection to the command was lost, which terminated it: " + e.getMessage());
         }
+    }
+
+    private void onAcknowledgement(int windowBytes) {
+        chunkBytes = Math.clamp(windowBytes / MAX_UNACKNOWLEDGED_CHUNKS, ChunkSize.SMALL_BYTES, ChunkSize.LARGE_BYTES);
+        inputWindow.acknowledge(windowBytes);
     }
 
     private void startInput(DuplexStream<TaskOutput> stream) {
@@ -148,14 +159,14 @@ final class CommandSession {
     }
 
     private void forwardInput(InputStream in, DuplexStream<TaskOutput> stream) {
-        byte[] chunk = new byte[CHUNK_BYTES];
+        ChunkReader chunks = new ChunkReader(in);
         try {
-            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+            for (ByteBuffer chunk = chunks.read(chunkBytes); chunk.hasRemaining(); chunk = chunks.read(chunkBytes)) {
                 if (!inputWindow.isFull()
                         || acknowledges.completeOnTimeout(false, FIRST_RESPONSE_SECONDS, TimeUnit.SECONDS).join()) {
-                    inputWindow.add(count);
+                    inputWindow.add(chunk.remaining());
                 }
-                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk)).build());
             }
         } catch (IOException | InterruptedException e) {
             // Treat a read error as the end of the input.

@@ -10,23 +10,29 @@ import dev.mure.cli.connect.DuplexStream;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.ChunkReader;
+import dev.mure.node.ChunkSize;
 import dev.mure.v1.ForwardRequest;
 import dev.mure.v1.StartForward;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure forward}: forwards a local port to a port of a task. */
 public final class ForwardCommand implements Command {
     private static final int MAX_PORT = 65_535;
-    private static final int CHUNK_BYTES = 1 << 15;
+    /** The number of connections that may send large messages, which the manager and the agent buffer. */
+    private static final int MAX_BULK_CONNECTIONS = 4;
+
+    private final Semaphore largeChunks = new Semaphore(MAX_BULK_CONNECTIONS);
 
     @Override
     public CommandSpec spec() {
@@ -96,7 +102,7 @@ public final class ForwardCommand implements Command {
         }
     }
 
-    private static void serve(Invocation invocation, ForwardRequest startRequest, Socket socket) {
+    private void serve(Invocation invocation, ForwardRequest startRequest, Socket socket) {
         try (socket; DuplexStream<TaskOutput> stream = connect(invocation.client(), startRequest)) {
             Thread input = Thread.ofVirtual().name("mure-forward-input").start(() -> forwardInput(socket, stream));
             for (TaskOutput output = stream.next(); output != null; output = stream.next()) {
@@ -116,12 +122,13 @@ public final class ForwardCommand implements Command {
         }
     }
 
-    private static void forwardInput(Socket socket, DuplexStream<TaskOutput> stream) {
-        byte[] chunk = new byte[CHUNK_BYTES];
-        try {
-            InputStream in = socket.getInputStream();
-            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());
+    private void forwardInput(Socket socket, DuplexStream<TaskOutput> stream) {
+        try (ChunkSize size = new ChunkSize(largeChunks)) {
+            ChunkReader chunks = new ChunkReader(socket.getInputStream());
+            ByteBuffer chunk = chunks.read(size.maxBytes());
+            for (; chunk.hasRemaining(); chunk = chunks.read(size.maxBytes())) {
+                size.onMessage(chunk.remaining());
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk)).build());
             }
             send(stream, TaskInput.newBuilder().setEnd(true).build());
             stream.halfClose();

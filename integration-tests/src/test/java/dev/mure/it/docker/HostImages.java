@@ -51,6 +51,12 @@ public final class HostImages {
                 List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
     }
 
+    /** Creates {@code coreutils:1} with the host's {@code cat} and {@code cksum}, which are faster than BusyBox's. */
+    public static void createCoreutils(EngineApi engine) {
+        engine.importImage("coreutils", "1",
+                archive("1", List.of("sh", "nc"), "/bin/busybox", "/usr/bin/cat", "/usr/bin/cksum"), List.of("sh"));
+    }
+
     /** Creates {@code httpd:1} and {@code httpd:2}, which accept POST at {@code /cgi-bin/order} and exit abruptly. */
     public static void createWebServer(EngineApi engine) {
         String script = """

@@ -1,6 +1,5 @@
 package dev.mure.agent.runtime;
 
-import com.google.protobuf.Timestamp;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPosition;
@@ -18,7 +17,8 @@ public final class LogTail {
     private final LogCursor cursor = LogCursor.at(Optional.empty(), Instant.EPOCH);
     private final Deque<CompactPosition> positions = new ArrayDeque<>();
     private final long lines;
-    private Optional<Timestamp> firstChunkAt = Optional.empty();
+    private Optional<LogLine> firstChunk = Optional.empty();
+    private boolean bothStreams;
 
     public LogTail(int lines) {
         this.lines = Integer.toUnsignedLong(lines);
@@ -26,15 +26,21 @@ public final class LogTail {
 
     /** Consumes the next chunk. */
     public void next(LogLine chunk) {
-        if (firstChunkAt.isEmpty()) {
-            firstChunkAt = Optional.of(chunk.getAt());
+        if (firstChunk.isEmpty()) {
+            firstChunk = Optional.of(chunk);
         }
+        bothStreams |= chunk.getErrorOutput() != firstChunk.get().getErrorOutput();
         cursor.next(chunk).ifPresent(this::add);
     }
 
     /** True if the consumed chunks may begin within the line at a position, whose number would then be too low. */
     public boolean mayHaveMissedChunksOf(LogPosition position) {
-        return firstChunkAt.filter(position.getAt()::equals).isPresent();
+        return firstChunk.map(LogLine::getAt).filter(position.getAt()::equals).isPresent();
+    }
+
+    /** True if the lines of one stream may lie between the chunks of a long line of the other. */
+    public boolean hasBothStreams() {
+        return bothStreams;
     }
 
     private void add(LogLine line) {

@@ -118,16 +118,20 @@ final class DockerLogReader {
     /** Reads the last lines. The engine's {@code tail} is not enough, because it counts each chunk of a long line. */
     private LogCursor readTail(int lines, Instant since)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        for (long window = Integer.toUnsignedLong(lines) + TAIL_MARGIN;; window *= WINDOW_GROWTH) {
+        long window = Integer.toUnsignedLong(lines) + TAIL_MARGIN;
+        while (true) {
             LogTail tail = new LogTail(lines);
             long consumed = readExisting(window, chunk -> {
                 tail.next(chunk);
                 return Optional.empty();
             });
             Optional<LogPosition> start = tail.startPosition();
-            if (consumed < window || (start.isPresent() && !tail.mayHaveMissedChunksOf(start.get()))) {
+            boolean small = window < INITIAL_WINDOW;
+            if (consumed < window || (start.isPresent() && !tail.mayHaveMissedChunksOf(start.get())
+                    && !(small && tail.hasBothStreams()))) {
                 return readFrom(start, window + TAIL_MARGIN, since, false);
             }
+            window = small ? INITIAL_WINDOW : window * WINDOW_GROWTH;
         }
     }
 

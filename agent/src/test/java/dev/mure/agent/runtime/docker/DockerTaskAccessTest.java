@@ -173,6 +173,17 @@ class DockerTaskAccessTest extends TaskAccessContract {
     }
 
     @Test
+    void tailHasAllOfALongLineThatTheOtherStreamInterrupts() throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
+        List<String> entries = new ArrayList<>(List.of(entry("a", 1)));
+        IntStream.range(0, 100).forEach(i -> entries.add(entry("error\\n", 2 + i).replace("stdout", "stderr")));
+        entries.add(entry("b\\n", 1));
+        writeLog(container, entries.stream());
+
+        assertThat(texts(read(container, LogRange.newBuilder().setTail(1).build()))).containsExactly("ab\n");
+    }
+
+    @Test
     void aBusyTaskDoesNotMakeItsLogLookDamaged() throws Exception {
         ContainerRef container = startWithDriver("while :; do echo $((i+=1)); done", "json-file");
         try {

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
@@ -44,6 +46,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     private final MessageCodec codec;
     private final Channel channel;
     private final MethodDescriptor<Message, Message> method;
+    private final Lock writing = new ReentrantLock();
     private ByteBuffer received = BufferUtil.allocate(1 << 14);
 
     private DuplexCall(EndPoint endPoint, Executor executor, MessageCodec codec, Channel channel,
@@ -161,8 +164,18 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         }
     }
 
+    /**
+     * Output that is being written serves as a ping. Waiting for it would leave the client's later pings unread, and
+     * the connection of a slow reader would count as idle.
+     */
     private void ping() throws IOException {
-        write(StreamFrame.of(StreamFrame.PING, new byte[0]));
+        if (writing.tryLock()) {
+            try {
+                write(StreamFrame.of(StreamFrame.PING, new byte[0]));
+            } finally {
+                writing.unlock();
+            }
+        }
     }
 
     private byte[] read(int count) throws IOException, InterruptedException {
@@ -202,10 +215,13 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     }
 
     /** Blocks until the bytes are written, so that a slow client applies backpressure to the task. */
-    private synchronized void write(ByteBuffer... bytes) throws IOException {
+    private void write(ByteBuffer... bytes) throws IOException {
+        writing.lock();
         try (Blocker.Callback written = Blocker.callback()) {
             getEndPoint().write(written, bytes);
             written.block();
+        } finally {
+            writing.unlock();
         }
     }
 }

@@ -159,8 +159,9 @@ class DockerTaskAccessTest extends TaskAccessContract {
         assertThat(texts(read(container, since(2).build()))).hasSize(1 + laterLines).startsWith("abc\n");
     }
 
+    /** With 31 or 32 chunks in the last line, the first window begins within the line before it. */
     @ParameterizedTest
-    @CsvSource({"1,100", "1000,1"})
+    @CsvSource({"1,31", "1,32", "1,100", "1000,1"})
     void tailHasNoFragmentOfTheLongLineBeforeIt(int lines, int chunksOfTheLast) throws Exception {
         ContainerRef container = runToCompletion("exit 0");
         List<String> entries = new ArrayList<>(List.of(entry("a", 1), entry("b", 1), entry("c\\n", 1)));

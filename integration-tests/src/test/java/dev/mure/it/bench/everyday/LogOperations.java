@@ -56,9 +56,9 @@ final class LogOperations {
             for (Size size : report.sizes()) {
                 LogOperations operations = new LogOperations(swarm, cluster, report, size);
                 operations.readOneTask(size.of(100_000));
-                operations.readTenTasks(size.of(100_000));
-                operations.follow(size.of(1_000));
                 operations.startCommands();
+                operations.follow(size.of(1_000));
+                operations.readTenTasks(size.of(100_000));
             }
         }
     }

@@ -8,9 +8,11 @@ import dev.mure.it.bench.Measurements;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Runs one operation through Mure and through its peers in turn, and checks that their results are equal. */
 final class Contest {
@@ -21,10 +23,17 @@ final class Contest {
     }
 
     private final Map<String, Contender> contenders = new LinkedHashMap<>();
+    private final Set<String> firstRoundOnly = new HashSet<>();
 
     Contest add(String name, Contender contender) {
         contenders.put(name, contender);
         return this;
+    }
+
+    /** Adds a slow peer that has no warm-up, and therefore runs only once. */
+    Contest addOnce(String name, Contender contender) {
+        firstRoundOnly.add(name);
+        return add(name, contender);
     }
 
     /** Returns each contender's first run as {@code cold}, and the median of the further ones as {@code warm}. */
@@ -33,6 +42,9 @@ final class Contest {
         for (int round = 0; round <= warmRounds; round++) {
             Map<String, String> results = new LinkedHashMap<>();
             for (Map.Entry<String, Contender> contender : contenders.entrySet()) {
+                if (round > 0 && firstRoundOnly.contains(contender.getKey())) {
+                    continue;
+                }
                 Cost cost = contender.getValue().run();
                 BenchMain.progress("  " + contender.getKey() + ": " + toJson(cost));
                 costs.computeIfAbsent(contender.getKey(), _ -> new ArrayList<>()).add(cost);

@@ -1,6 +1,5 @@
 package dev.mure.it.bench.everyday;
 
-import dev.mure.it.bench.everyday.Contest.Contender;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
@@ -11,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,9 +77,15 @@ final class LogOperations {
                 .add("docker_logs", () -> engineMeter.run(docker(MURE_NODE) + " volume ls -q")));
     }
 
+    /** Swarm may not finish this read, so it has a time limit, and its lines are counted instead of compared. */
     private void readTenTasks(int lines) throws IOException {
-        longReport.add("logs_" + lines + "_lines_of_10_tasks",
-                withPeers(create("ten" + lines, 10, lines / 10), "", this::read));
+        Service service = create("ten" + lines, 10, lines / 10);
+        String name = "logs_" + lines + "_lines_of_10_tasks";
+        longReport.add(name, withEngine(service, ""));
+        String command = "{ timeout " + (20 + lines / 15_000) + " " + docker(RealSwarm.MANAGER) + " service logs "
+                + service.name + " || true; } >" + output;
+        longReport.add(name + "_on_swarm", new Contest().addOnce("swarm", () -> swarmMeter.run(command)));
+        report.json().addProperty(name + "_printed_by_swarm", type("wc -l <" + output));
     }
 
     private void follow(int linesPerSecond) throws IOException {
@@ -144,7 +148,7 @@ final class LogOperations {
         Reader peer = new Reader("swarm", swarmMeter,
                 docker(RealSwarm.MANAGER) + " service logs " + options + " " + service.name);
         return withMure(service, options, operation).add(engine.name, () -> operation.run(engine))
-                .add(peer.name, once(() -> operation.run(peer)));
+                .addOnce(peer.name, () -> operation.run(peer));
     }
 
     private Contest withMure(Service service, String options, Operation operation) {
@@ -161,17 +165,6 @@ final class LogOperations {
     private Reader engineReader(Service service, String options) {
         return new Reader("docker_logs", engineMeter, "for id in " + String.join(" ", service.containers) + "; do "
                 + docker(MURE_NODE) + " logs " + options + " $id; done");
-    }
-
-    /** Repeats the first result: Swarm is slow, and has no warm-up. */
-    private static Contender once(Contender contender) {
-        List<Cost> first = new ArrayList<>();
-        return () -> {
-            if (first.isEmpty()) {
-                first.add(contender.run());
-            }
-            return first.getFirst();
-        };
     }
 
     /** The result ignores prefixes and the order, in which only Mure merges several tasks. */

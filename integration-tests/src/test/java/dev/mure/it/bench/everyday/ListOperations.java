@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -30,6 +31,7 @@ final class ListOperations {
     private static final int SERVICES_PER_NETWORK = 100;
     /** A single request is too short for the clock that counts CPU time. */
     private static final int REQUESTS = 10;
+    private static final int WARM_UP_RUNS = 8;
     private static final int CREATORS = 16;
     private static final String SERVICE_LS = "service ls --format '{{.Name}} {{.Mode}} {{.Replicas}} {{.Image}}'";
     private static final String STACK_PS = "stack ps shop --format '{{.Name}} {{.Image}} {{.DesiredState}}'";
@@ -97,16 +99,28 @@ final class ListOperations {
                 Map.of("engine", swarm.pid()));
         for (String path : List.of("services?status=true", "tasks")) {
             report.add("get_%s_%d_times_%d".formatted(path.split("\\?")[0], services, REQUESTS), new Contest()
-                    .add("mure", () -> get(onMure, manager.socket(), path))
+                    .add("mure", withWarmUp(() -> get(onMure, manager.socket(), path)))
                     .add("swarm", () -> get(onSwarm, swarm.socket(), path)));
         }
         for (String command : List.of(SERVICE_LS, STACK_PS)) {
             String line = command + " | sort | cksum";
             report.add((command.equals(SERVICE_LS) ? "service_ls_" : "stack_ps_") + services, new Contest()
                     .add("mure", () -> onMure.run("mure " + line))
-                    .add("docker_on_mure", () -> onMure.run("docker " + line))
+                    .add("docker_on_mure", withWarmUp(() -> onMure.run("docker " + line)))
                     .add("swarm", () -> onSwarm.run("docker " + line)));
         }
+    }
+
+    /** Repeats the cold run without counting that, or the warm runs would mostly measure the JIT compiler. */
+    private static Contest.Contender withWarmUp(Contest.Contender contender) {
+        AtomicInteger remaining = new AtomicInteger(WARM_UP_RUNS);
+        return () -> {
+            Cost cost = contender.run();
+            while (remaining.getAndDecrement() > 0) {
+                var _ = contender.run();
+            }
+            return cost;
+        };
     }
 
     /** The result is the container spec of each service or task. */

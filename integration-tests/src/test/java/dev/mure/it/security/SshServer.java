@@ -61,7 +61,8 @@ public final class SshServer implements AutoCloseable {
         List<String> command = new ArrayList<>(host.launcher());
         command.addAll(List.of(program.toString(), "-De", "-f", "/dev/null", "-h", file("host").toString(),
                 "-oListenAddress=" + host.address() + ":" + port, "-oAuthorizedKeysFile=" + file("user.pub"),
-                "-oStrictModes=no",
+                // The shell must not read the user's own start-up files.
+                "-oStrictModes=no", "-oSetEnv=HOME=" + directory,
                 "-oPidFile=none", "-oUsePAM=yes", "-oPasswordAuthentication=no", "-oKbdInteractiveAuthentication=no"));
         sshd = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file("log").toFile()).start();
         await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> countInLog("Server listening") == 1);

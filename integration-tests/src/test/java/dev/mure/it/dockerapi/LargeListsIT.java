@@ -55,6 +55,7 @@ class LargeListsIT {
     private static final int CONFIGS = 40;
     private static final int TASKS = 4_000;
     private static final int FAT_SERVICES = 20;
+    private static final int NAME_BYTES = 180;
     /** The limits, less the connections that the test itself needs. */
     private static final int HTTP_CONNECTIONS = 1_990;
     private static final int GRPC_CONNECTIONS = 60;
@@ -98,7 +99,9 @@ class LargeListsIT {
         ServiceSpec.Builder spec = Specs.service(name, "steered:1", replicas).toBuilder()
                 .addLabels(Label.newBuilder().setKey("com.docker.stack.namespace").setValue(stack));
         for (int i = 0; i < variables; i++) {
-            spec.getTaskBuilder().getContainerBuilder().addEnv("V" + i + '=' + "x".repeat(variableBytes));
+            // A plan shows only the names, so they must be long for it to be large.
+            String variable = "V" + i + "X".repeat(NAME_BYTES) + '=' + "x".repeat(variableBytes - NAME_BYTES);
+            spec.getTaskBuilder().getContainerBuilder().addEnv(variable);
         }
         return spec.build();
     }

@@ -9,6 +9,9 @@ public final class FeatureLevel {
     /** The level of the first releases, which do not report one. */
     public static final int FIRST = 1;
 
+    /** The level of the previous release: the oldest that works beside this one. Every cluster is raised to it. */
+    public static final int MINIMUM = 21;
+
     /** The level of this release. */
     public static final int CURRENT = 22;
 

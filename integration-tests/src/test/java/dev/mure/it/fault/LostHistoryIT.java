@@ -3,6 +3,7 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.ScrapedMetrics;
@@ -97,7 +98,7 @@ class LostHistoryIT {
 
         assertLossIsAccepted(running);
         assertThat(run(m1, "service", "ls", "--stale")).contains("filler");
-        assertThat(m2.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(1);
+        assertThat(m2.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(FeatureLevel.MINIMUM);
     }
 
     @Test

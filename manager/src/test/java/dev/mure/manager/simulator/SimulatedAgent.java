@@ -129,7 +129,7 @@ final class SimulatedAgent {
 
     /** Upgrades the agent to the latest version, if it is older. */
     void upgrade() {
-        NodeDescription upgraded = simulation.networks().upgraded(SimulatedVersions.upgraded(description));
+        NodeDescription upgraded = SimulatedVersions.upgraded(description);
         if (!upgraded.equals(description)) {
             restartAs(upgraded);
             disconnect();

@@ -1,7 +1,6 @@
 package dev.mure.manager.simulator;
 
 import com.google.protobuf.ByteString;
-import dev.mure.features.FeatureLevel;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -58,15 +57,7 @@ final class SimulatedNetworks {
         return enabled ? withNetworkSupport(description, supported) : description;
     }
 
-    /** Returns the description of an agent that is upgraded to the latest version. */
-    NodeDescription upgraded(NodeDescription description) {
-        return enabled && !description.hasNetworks() ? withNetworkSupport(description, true) : description;
-    }
-
     private static NodeDescription withNetworkSupport(NodeDescription description, boolean supported) {
-        if (description.getFeatureLevel() < FeatureLevel.CURRENT) {
-            return description.toBuilder().clearNetworks().build();
-        }
         return description.toBuilder()
                 .setNetworks(supported
                         ? NetworkMembership.newBuilder()

@@ -33,7 +33,7 @@ final class SimulatedVersions {
     }
 
     private int randomLevel() {
-        return mixed && random.nextBoolean() ? FeatureLevel.FIRST : FeatureLevel.CURRENT;
+        return mixed && random.nextBoolean() ? FeatureLevel.MINIMUM : FeatureLevel.CURRENT;
     }
 
     /** Restarts a random manager with a random version, then elects one that can read the log. */
@@ -67,7 +67,7 @@ final class SimulatedVersions {
     /** Checks that raising the cluster's level does not force any current manager to stop. */
     void checkLevelIncrease(ClusterState before, ClusterState after) {
         if (after.featureLevel() > before.featureLevel() && before.cluster().isPresent()) {
-            Invariant.FEATURE_LEVEL.check(Arrays.stream(managerLevels).noneMatch(level -> level == FeatureLevel.FIRST),
+            Invariant.FEATURE_LEVEL.check(Arrays.stream(managerLevels).allMatch(level -> level >= after.featureLevel()),
                     "the level rises beyond that of a manager", after.featureLevel());
         }
     }
@@ -85,7 +85,7 @@ final class SimulatedVersions {
     private static NodeDescription withLevel(NodeDescription description, int level) {
         return description.toBuilder()
                 .setFeatureLevel(level)
-                .setTrafficAddress(level == FeatureLevel.CURRENT ? description.getHostname() + ":7375" : "")
+                .setTrafficAddress(description.getHostname() + ":7375")
                 .build();
     }
 

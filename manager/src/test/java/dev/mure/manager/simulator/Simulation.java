@@ -3,6 +3,7 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.dispatcher.SessionWakeUpInvariant;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -384,7 +385,7 @@ final class Simulation {
 
     private List<Mutation> bootstrapMutations(ClusterState state) {
         List<Mutation> mutations = new ArrayList<>();
-        Cluster.Builder cluster = Cluster.newBuilder();
+        Cluster.Builder cluster = Cluster.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM);
         if (extendsNodeGrace) {
             cluster.setExtendedNodeGrace(Durations.fromSeconds(30));
         }

@@ -150,7 +150,7 @@ public final class NewCluster {
         return Cluster.newBuilder()
                 .setId(clusterId)
                 .setEpoch(1)
-                .setFeatureLevel(FeatureLevel.FIRST)
+                .setFeatureLevel(FeatureLevel.MINIMUM)
                 .setTaskHistoryLimit(TASK_HISTORY_LIMIT)
                 .setHeartbeatPeriod(com.google.protobuf.Duration.newBuilder().setSeconds(HEARTBEAT_PERIOD_SECONDS))
                 .setNodeGrace(ProtoTime.toProto(NodeGrace.DEFAULT))

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.Timestamp;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
@@ -125,7 +126,7 @@ class LeaderLoopTest {
         assertThat(first.getFirst().getPutCluster().getHistory().getLeadershipsList())
                 .containsExactly(Leadership.newBuilder().setId(77).setFirstIndex(applied.index() + 1).build());
         assertThat(first.getLast().hasLeaderElected()).isTrue();
-        assertThat(leaderElectedEntry.batch().getFeatureLevel()).isEqualTo(1);
+        assertThat(leaderElectedEntry.batch().getFeatureLevel()).isEqualTo(FeatureLevel.MINIMUM);
 
         Future<String> _ = commitAsync(put("n1"));
         assertThat(plannedNodes.take()).containsExactly("n1");

@@ -13,7 +13,7 @@ import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
-import dev.mure.manager.planning.rollout.StackHistory;
+import dev.mure.manager.planning.rollback.StackHistory;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.backups.BackupLocations;
 import dev.mure.manager.planning.storage.location.PathCopies;

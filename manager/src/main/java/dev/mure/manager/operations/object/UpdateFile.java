@@ -11,7 +11,7 @@ import dev.mure.manager.operations.service.PinnedFiles;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.planning.rollout.RevisionMarks;
+import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;

@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.service;
 
 import dev.mure.manager.operations.domain.DomainChecks;
-import dev.mure.manager.planning.service.RolledBackContent;
+import dev.mure.manager.planning.rollback.RolledBackContent;
 import dev.mure.manager.planning.storage.location.ReplicaVolumes;
 import dev.mure.manager.planning.storage.location.VolumeClient;
 import dev.mure.manager.state.spec.HostAccessPolicy;

@@ -13,7 +13,7 @@ import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
-import dev.mure.manager.planning.rollout.RevisionMarks;
+import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.ImportPhases;

@@ -7,7 +7,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.steps.ReadySteps;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,8 +1,8 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.service.UpdateDifferences;
-import dev.mure.manager.planning.rollout.Predecessors;
-import dev.mure.manager.planning.rollout.StackHistory;
+import dev.mure.manager.planning.rollback.Predecessors;
+import dev.mure.manager.planning.rollback.StackHistory;
 import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SettingNames;

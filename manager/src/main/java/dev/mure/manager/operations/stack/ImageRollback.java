@@ -4,7 +4,7 @@ import dev.mure.features.Feature;
 import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.images.PushedImages;
-import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
@@ -115,7 +115,7 @@ record ImageRollback(TransactionBuilder transaction) {
         Service earlier = job.toBuilder().setRevision(before.getRevision()).clearLabels()
                 .addAllLabels(before.getSpec().getLabelsList()).build();
         boolean usable = state.currentRevision(earlier).filter(revision -> hasImage(revision, before)
-                && revision.getTask().getPlacement().equals(placement) && Rollback.isRunnable(state, revision))
+                && revision.getTask().getPlacement().equals(placement) && RollbackTargets.isRunnable(state, revision))
                 .isPresent();
         if (usable && JobRuns.isFinished(state, earlier)) {
             transaction.add(List.of(Mutation.newBuilder().setPutService(earlier).build()));

@@ -2,7 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
-import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.steps.JobWaits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;

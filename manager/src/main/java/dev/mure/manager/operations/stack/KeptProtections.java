@@ -1,8 +1,8 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.ManualChanges;
-import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;

@@ -1,11 +1,11 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.object.RemoveNetwork;
-import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.rollout.LateVerdicts;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.planning.stack.Deployments;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,13 +1,13 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.features.Feature;
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
-import dev.mure.manager.planning.stack.JobWaits;
-import dev.mure.manager.planning.stack.ReadySteps;
-import dev.mure.manager.planning.stack.StackRollbackPlan;
-import dev.mure.manager.planning.stack.StepEvaluator;
-import dev.mure.manager.planning.stack.StepStatus;
+import dev.mure.manager.planning.stack.steps.JobWaits;
+import dev.mure.manager.planning.stack.steps.ReadySteps;
+import dev.mure.manager.planning.stack.steps.StepEvaluator;
+import dev.mure.manager.planning.stack.steps.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.IdSource;

@@ -4,7 +4,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.service.RolloutStates;
-import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.RestartSlotRequest;

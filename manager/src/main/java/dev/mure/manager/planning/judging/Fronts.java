@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.judging;
 
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stack.Deployments;
 import dev.mure.manager.planning.storage.location.DataUpgrades;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.judging;
 
-import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.RequestCounts;

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.judging.Fronts;
 import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;

@@ -1,8 +1,9 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollback.RollbackTargets;
+import dev.mure.manager.planning.stack.Deployments;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;

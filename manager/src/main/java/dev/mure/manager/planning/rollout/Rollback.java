@@ -1,19 +1,16 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.state.spec.DomainPorts;
-import dev.mure.manager.state.spec.FileReference;
-import dev.mure.manager.state.spec.HostAccessPolicy;
+import dev.mure.manager.planning.rollback.RevisionMarks;
+import dev.mure.manager.planning.rollback.RollbackTargets;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.spec.TargetPorts;
-import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
-import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
-import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,16 +23,6 @@ import java.util.Optional;
 public final class Rollback {
 
     private Rollback() {}
-
-    /**
-     * False if the revision refers to a removed secret, config or network, needs host access that has been disabled, or
-     * has a host port that now serves domains.
-     */
-    public static boolean isRunnable(ClusterState state, Revision revision) {
-        TaskSpec task = revision.getTask();
-        return FileReference.firstMissing(state, task).isEmpty() && TaskNetworks.firstMissing(state, task).isEmpty()
-                && HostAccessPolicy.allows(state, task) && DomainPorts.findConflict(state, task).isEmpty();
-    }
 
     /**
      * Returns the mutations of a rollback that a user requested for this service alone.
@@ -125,9 +112,7 @@ public final class Rollback {
      * such rollback.
      */
     static Optional<Service> unfinished(ClusterState state, Service service, Optional<Rollout> rollout) {
-        return rollout.filter(existing -> existing.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
-                .filter(existing -> existing.getFromRevision() == service.getRevision()
-                        && existing.getToRevision() != service.getRevision())
+        return rollout.filter(existing -> RolloutStates.isPartialRollback(existing, service))
                 .map(existing -> restored(state, service, existing.getToRevision()));
     }
 }

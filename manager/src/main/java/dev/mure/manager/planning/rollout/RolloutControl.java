@@ -3,6 +3,8 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollback.RevisionMarks;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;

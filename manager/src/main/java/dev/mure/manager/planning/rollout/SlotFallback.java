@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
@@ -68,7 +69,7 @@ record SlotFallback(RoundContext round, IdSource ids, Plan.Builder plan) {
         ClusterState state = round.state();
         Service service = round.service();
         Optional<Revision> target = state.revision(service.getId(), slot.getFallbackRevision())
-                .filter(revision -> !revision.getRejected() && Rollback.isRunnable(state, revision))
+                .filter(revision -> !revision.getRejected() && RollbackTargets.isRunnable(state, revision))
                 .or(() -> isRollback() ? Optional.empty() : new RollbackTargets(state, service).automaticTarget());
         // After a rollback to the recorded revision, the replacement would be a failed new task again, without end.
         if (target.isEmpty() || ((transition.successor().isPresent() || !failed)

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -32,7 +33,7 @@ public final class StageScaling {
     public static long revisionOfNewSlots(ClusterState state, Service service) {
         return nextStage(state, service).flatMap(_ -> state.rollout(service.getId()))
                 .flatMap(rollout -> state.revision(service.getId(), rollout.getFromRevision()))
-                .filter(old -> old.hasStableAt() && !old.getRejected() && Rollback.isRunnable(state, old))
+                .filter(old -> old.hasStableAt() && !old.getRejected() && RollbackTargets.isRunnable(state, old))
                 .map(Revision::getNumber)
                 .orElse(service.getRevision());
     }

@@ -5,6 +5,7 @@ import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
@@ -83,6 +84,13 @@ public final class RolloutStates {
                     true;
             default -> false;
         };
+    }
+
+    /** True if the rollout is a rollback that is stored, but whose target is not the service's revision yet. */
+    public static boolean isPartialRollback(Rollout rollout, Service service) {
+        return rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+                && rollout.getFromRevision() == service.getRevision()
+                && rollout.getToRevision() != service.getRevision();
     }
 
     /** Returns the percentages of the share stages that an unfinished update has not passed, the current one first. */

@@ -24,7 +24,7 @@ public final class JobRuns {
                 && slots.stream().allMatch(slot -> isFinished(state, job, slot));
     }
 
-    static boolean isFinished(ClusterState state, Service job, Slot slot) {
+    public static boolean isFinished(ClusterState state, Service job, Slot slot) {
         CurrentSpec current = new CurrentSpec(state, job);
         return slot.tasks().stream()
                 .anyMatch(task -> current.isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));

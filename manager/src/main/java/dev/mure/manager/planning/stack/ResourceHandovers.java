@@ -94,7 +94,7 @@ public final class ResourceHandovers {
     }
 
     /** Returns the part of a service's current spec that contains its ports, domains and volumes. */
-    static ServiceSpec currentSpec(ClusterState state, String name) {
+    public static ServiceSpec currentSpec(ClusterState state, String name) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         Optional<Service> service = state.serviceByName(name);
         service.map(Service::getEndpoint).ifPresent(spec::setEndpoint);
@@ -102,7 +102,7 @@ public final class ResourceHandovers {
         return spec.build();
     }
 
-    static SortedSet<HostPort> ports(ServiceSpec spec) {
+    public static SortedSet<HostPort> ports(ServiceSpec spec) {
         return Stream.concat(spec.getEndpoint().getPortsList().stream().map(HostPort::of),
                 spec.getTask().getPortsList().stream().map(HostPort::of))
                 .filter(port -> port.number() != 0)
@@ -110,7 +110,7 @@ public final class ResourceHandovers {
     }
 
     /** Returns a spec without the ports that the owner publishes. */
-    static ServiceSpec withoutPortsOf(ServiceSpec owner, ServiceSpec spec) {
+    public static ServiceSpec withoutPortsOf(ServiceSpec owner, ServiceSpec spec) {
         Set<HostPort> taken = ports(owner);
         ServiceSpec.Builder rest = spec.toBuilder();
         rest.getEndpointBuilder().clearPorts().addAllPorts(
@@ -121,7 +121,7 @@ public final class ResourceHandovers {
     }
 
     /** Returns the name and path of each domain. */
-    static List<String> domains(ServiceSpec spec) {
+    public static List<String> domains(ServiceSpec spec) {
         return ServiceDomain.requestedIn(spec).stream().map(DomainText::address).toList();
     }
 

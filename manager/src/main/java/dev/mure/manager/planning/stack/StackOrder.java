@@ -53,7 +53,7 @@ public record StackOrder(List<StackStep> steps, List<String> cycle) {
     }
 
     /** Returns a step's transitive dependencies. One pass is enough, because each step comes after its dependencies. */
-    static Set<String> dependencies(List<StackStep> ordered, StackStep dependent) {
+    public static Set<String> dependencies(List<StackStep> ordered, StackStep dependent) {
         Set<String> names = new TreeSet<>(dependent.getDependsOnList());
         for (StackStep step : ordered.reversed()) {
             if (names.contains(step.getServiceName())) {

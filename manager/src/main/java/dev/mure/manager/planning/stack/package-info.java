@@ -1,7 +1,6 @@
 /**
- * Plans the deployment of stacks, which are groups of services deployed as a unit: determines which service is next and
- * whether one has failed. The changes themselves are the same as those of the corresponding single-service requests.
- * Pure.
+ * Queries on stacks, which are groups of services deployed as a unit: the order of their services, the resources that
+ * pass between them, and changes made by hand. Pure.
  */
 @NullMarked
 package dev.mure.manager.planning.stack;

@@ -4,7 +4,6 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Durations;
 import com.google.protobuf.util.Timestamps;
-import dev.mure.manager.state.store.ClusterState;
 
 /** Time conversions for the state clock. */
 public final class StateTime {

@@ -16,7 +16,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.node.AgentCompatibility;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;

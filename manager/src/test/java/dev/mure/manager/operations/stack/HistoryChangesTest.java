@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.service.RollbackService;
-import dev.mure.manager.planning.rollout.Predecessors;
+import dev.mure.manager.planning.rollback.Predecessors;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.control.swarm.SetHostAccess;
 import dev.mure.manager.operations.service.RollbackService;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.v1.ContainerSpec;

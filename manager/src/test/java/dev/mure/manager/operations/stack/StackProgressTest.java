@@ -8,7 +8,7 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.notifications.NotificationText;
-import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AbortRollout;

@@ -16,7 +16,7 @@ import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Mutation;

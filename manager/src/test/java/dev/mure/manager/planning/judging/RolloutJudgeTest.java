@@ -7,7 +7,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Share;

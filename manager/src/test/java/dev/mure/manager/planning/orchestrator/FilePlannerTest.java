@@ -3,7 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.v1.Revision;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.FailureAction;

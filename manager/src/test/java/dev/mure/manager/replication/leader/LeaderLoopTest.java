@@ -14,7 +14,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.SkippablePlanner;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.rollout.RevisionMarks;
+import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.manager.state.store.Applier;

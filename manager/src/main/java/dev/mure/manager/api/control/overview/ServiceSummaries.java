@@ -5,7 +5,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.explain.progress.TaskCells;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.schedule.ScheduledRuns;

@@ -17,7 +17,7 @@ import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.OutdatedSlots;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
-import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;

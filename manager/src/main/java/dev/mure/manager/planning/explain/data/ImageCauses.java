@@ -7,7 +7,7 @@ import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.images.ImageCopies;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Node;

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.explain.model;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;

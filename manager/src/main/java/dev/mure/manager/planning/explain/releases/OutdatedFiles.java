@@ -3,7 +3,7 @@ package dev.mure.manager.planning.explain.releases;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
-import dev.mure.manager.planning.service.RolledBackContent;
+import dev.mure.manager.planning.rollback.RolledBackContent;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.state.spec.FileReference;

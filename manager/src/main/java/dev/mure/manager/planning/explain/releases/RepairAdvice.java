@@ -2,9 +2,9 @@ package dev.mure.manager.planning.explain.releases;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.model.Advice;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
-import dev.mure.manager.planning.rollout.RollbackTargets;
-import dev.mure.manager.planning.rollout.StackHistory;
+import dev.mure.manager.planning.rollback.ReleaseHistory;
+import dev.mure.manager.planning.rollback.RollbackTargets;
+import dev.mure.manager.planning.rollback.StackHistory;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.location.DataUpgrades;
 import dev.mure.manager.state.spec.FileReference;

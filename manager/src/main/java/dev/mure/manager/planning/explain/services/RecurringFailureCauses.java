@@ -7,7 +7,7 @@ import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.releases.OutdatedFiles;
 import dev.mure.manager.planning.explain.releases.RepairAdvice;
-import dev.mure.manager.planning.rollout.RollbackTargets;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,8 +1,10 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.planning.stack.ResourceHandovers;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.DataUpgrades;
 import dev.mure.manager.planning.task.Slot;

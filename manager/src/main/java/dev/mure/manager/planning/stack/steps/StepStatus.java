@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.v1.RolloutFailure;
 import java.util.Optional;

@@ -1,8 +1,10 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.Slot;

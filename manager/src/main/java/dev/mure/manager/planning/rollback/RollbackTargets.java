@@ -1,10 +1,14 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.state.spec.DomainPorts;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.spec.TargetPorts;
+import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployedService;
 import dev.mure.v1.Revision;
@@ -79,7 +83,7 @@ public record RollbackTargets(ClusterState state, Service service) {
     private Predicate<Revision> goodUpTo(Revision last) {
         long newest = Math.max(last.getNumber(), last.getRestoredAfter());
         return revision -> revision.getNumber() <= newest && revision.getStable() && !releases().isBad(revision)
-                && Rollback.isRunnable(state, revision);
+                && isRunnable(state, revision);
     }
 
     /**
@@ -180,9 +184,19 @@ public record RollbackTargets(ClusterState state, Service service) {
                 .filter(this::isAlternative);
     }
 
+    /**
+     * False if the revision refers to a removed secret, config or network, needs host access that has been disabled, or
+     * has a host port that now serves domains.
+     */
+    public static boolean isRunnable(ClusterState state, Revision revision) {
+        TaskSpec task = revision.getTask();
+        return FileReference.firstMissing(state, task).isEmpty() && TaskNetworks.firstMissing(state, task).isEmpty()
+                && HostAccessPolicy.allows(state, task) && DomainPorts.findConflict(state, task).isEmpty();
+    }
+
     private boolean isAlternative(Revision revision) {
         return state.currentRevision(service).filter(current -> CurrentSpec.equal(current, revision)).isEmpty()
-                && Rollback.isRunnable(state, revision);
+                && isRunnable(state, revision);
     }
 
     /** Returns the deployment that gave the service the revision's release, if the stack can return to it. */

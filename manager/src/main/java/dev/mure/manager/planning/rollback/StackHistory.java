@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.images.PushedImages;

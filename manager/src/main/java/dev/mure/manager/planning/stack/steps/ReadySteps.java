@@ -1,6 +1,8 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;

@@ -1,7 +1,9 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.CurrentSpec;
@@ -28,7 +28,7 @@ public final class RevisionMarks {
      * Returns the marks that follow from a rollout: a rollback rejects the revision that it leaves and restores its
      * target, and a verdict against an update rejects the update's revision.
      */
-    static List<Revision> impliedBy(ClusterState state, Service service, Rollout rollout) {
+    public static List<Revision> impliedBy(ClusterState state, Service service, Rollout rollout) {
         Optional<Revision> target = state.revision(service.getId(), rollout.getToRevision());
         if (target.isEmpty()) {
             return List.of();
@@ -36,8 +36,7 @@ public final class RevisionMarks {
         if (!RolloutStates.isRollback(rollout)) {
             return Verdicts.isFailing(rollout.getVerdict()) ? setRejected(state, target.get(), true) : List.of();
         }
-        if (service.getRevision() != rollout.getToRevision()
-                && Rollback.unfinished(state, service, Optional.of(rollout)).isEmpty()) {
+        if (service.getRevision() != rollout.getToRevision() && !RolloutStates.isPartialRollback(rollout, service)) {
             // An update has superseded the rollback, and may deploy the rejected release again.
             return List.of();
         }
@@ -83,7 +82,7 @@ public final class RevisionMarks {
     }
 
     /** Sets or clears the mark of a revision and of those that are equal to it. */
-    static List<Revision> setRejected(ClusterState state, Revision release, boolean rejected) {
+    public static List<Revision> setRejected(ClusterState state, Revision release, boolean rejected) {
         return state.revisionsOf(release.getServiceId()).stream()
                 .filter(revision -> revision.getRejected() != rejected && CurrentSpec.equal(revision, release))
                 .map(revision -> revision.toBuilder().setRejected(rejected).build())

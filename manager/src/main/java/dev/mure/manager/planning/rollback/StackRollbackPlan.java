@@ -1,9 +1,10 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.manager.planning.images.Releases;
-import dev.mure.manager.planning.rollout.ReleaseHistory;
-import dev.mure.manager.planning.service.RolledBackContent;
 import dev.mure.manager.planning.service.Rotations;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.ResourceHandovers;
+import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ReleaseText;
@@ -164,7 +165,7 @@ public final class StackRollbackPlan {
     }
 
     /** True if the step gave the service a new revision, or took over a job that was left unfinished. */
-    static boolean startedRun(StackStep step, Service service) {
+    public static boolean startedRun(StackStep step, Service service) {
         return service.getRevision() != step.getBefore().getRevision()
                 || step.getBefore().getDeployed().getUnfinishedRevision() > 0;
     }

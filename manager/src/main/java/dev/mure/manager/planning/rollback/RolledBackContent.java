@@ -1,6 +1,7 @@
-package dev.mure.manager.planning.service;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;

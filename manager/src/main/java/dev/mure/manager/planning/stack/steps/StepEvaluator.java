@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.network.RefusedDomains;
@@ -6,6 +6,7 @@ import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
+import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.rollout.Members;
 import dev.mure.manager.planning.rollout.StopWaits;
@@ -14,7 +15,8 @@ import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
-import dev.mure.manager.planning.stack.StepStatus.Kind;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.steps.StepStatus.Kind;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.rollback;
 
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.state.store.ClusterState;

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.judging;
+package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;

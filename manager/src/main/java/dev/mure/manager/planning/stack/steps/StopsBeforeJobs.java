@@ -1,7 +1,8 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
+import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;

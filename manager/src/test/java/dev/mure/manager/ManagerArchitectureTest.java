@@ -84,7 +84,7 @@ class ManagerArchitectureTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(
                         packagePattern("state.store"), "dev.mure.v1..", "dev.mure.features", "com.google.protobuf..",
                         "org.pcollections..",
-                        "java.lang..", "java.util..", "org.jspecify.annotations.."))
+                        "java.lang..", "java.text", "java.util..", "org.jspecify.annotations.."))
                 .check(MANAGER);
     }
 

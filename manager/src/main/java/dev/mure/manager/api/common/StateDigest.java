@@ -1,5 +1,8 @@
 package dev.mure.manager.api.common;
 
+import com.google.common.hash.Funnels;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Parser;
@@ -10,14 +13,12 @@ import dev.mure.v1.Task;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 
 /**
  * Hashes the state, to verify that managers that applied the same entries have identical state. A manager keeps what an
- * earlier or later release applied on it, so everything that releases apply differently must be left out here.
+ * earlier or later release applied on it, so this hashes the converted objects, and leaves out the differences that no
+ * conversion can remove.
  */
 public final class StateDigest {
 
@@ -31,11 +32,11 @@ public final class StateDigest {
      * about as long as writing and reading a snapshot in memory.
      */
     public static ByteString of(ClusterState state) {
-        MessageDigest digest = sha256();
-        try (OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest)) {
+        Hasher hasher = Hashing.sha256().newHasher();
+        try (OutputStream out = Funnels.asOutputStream(hasher)) {
             // Both cleared fields depend on the expired requests.
             state.snapshotHeader().clearRequestHorizon().clearRecords().build().writeDelimitedTo(out);
-            for (Iterator<SnapshotRecord> records = state.records().iterator(); records.hasNext();) {
+            for (Iterator<SnapshotRecord> records = state.convertedRecords().iterator(); records.hasNext();) {
                 SnapshotRecord record = records.next();
                 if (!isExpiredRequest(record, state)) {
                     KNOWN_FIELDS.parseFrom(normalize(record).toByteString()).writeDelimitedTo(out);
@@ -44,7 +45,7 @@ public final class StateDigest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return ByteString.copyFrom(digest.digest());
+        return ByteString.copyFrom(hasher.hash().asBytes());
     }
 
     /** A no-op request evicts the expired requests, but only on the releases that store no-ops. */
@@ -57,10 +58,6 @@ public final class StateDigest {
         if (record.hasTask()) {
             return record.toBuilder().setTask(normalize(record.getTask())).build();
         }
-        if (record.hasNode()) {
-            // Older releases store only the message that says the same.
-            return record.toBuilder().setNode(record.getNode().toBuilder().clearHeld().clearDownSince()).build();
-        }
         // Older releases drop these, also while the leader still writes them because it has not noticed a downgrade.
         return record.toBuilder().clearEvents().clearEventHorizon().clearNoOps().build();
     }
@@ -72,21 +69,6 @@ public final class StateDigest {
         if (task.hasLeaving()) {
             normalized.getLeavingBuilder().getOrderBuilder().clearClockMillis();
         }
-        if (task.getNodeId().isEmpty()) {
-            normalized.getStatusBuilder().clearErrorReason(); // Older releases do not store the scheduler's.
-        }
-        // The message of a discarded unknown task is not in the log, and was reworded.
-        if (task.getServiceId().isEmpty()) {
-            normalized.getStatusBuilder().clearMessage();
-        }
         return normalized.build();
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM supports SHA-256", e);
-        }
     }
 }

@@ -136,7 +136,7 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
 
     private static void observe(ClusterState pending, NodeObservations observed, List<Mutation> mutations) {
         for (TaskObservation observation : observed.getObservationsList()) {
-            boolean changed = pending.task(observation.getTaskId())
+            boolean changed = pending.originalTask(observation.getTaskId())
                     .filter(task -> task.getNodeId().equals(observed.getNodeId()))
                     .filter(task -> TaskStates.isNewStatus(task.getStatus(), observation.getStatus()))
                     .isPresent();

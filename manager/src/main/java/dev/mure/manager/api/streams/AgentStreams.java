@@ -6,7 +6,6 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.common.StreamThread;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
@@ -100,8 +99,7 @@ public final class AgentStreams {
                     .setOpenStream(request.setStreamId(id).setManagerAddress(ownAddress()))
                     .build(), RESPONSE_TIMEOUT);
             if (!response.getError().isEmpty()) {
-                boolean busy = ErrorReasons.of(response.getErrorReason(), response.getError())
-                        .getCode() == ErrorReason.Code.TOO_MANY_IMAGE_TRANSFERS;
+                boolean busy = response.getErrorReason().getCode() == ErrorReason.Code.TOO_MANY_IMAGE_TRANSFERS;
                 Status status = busy ? Status.RESOURCE_EXHAUSTED : Status.FAILED_PRECONDITION;
                 throw status.withDescription(response.getError()).asException();
             }

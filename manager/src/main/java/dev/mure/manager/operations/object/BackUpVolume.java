@@ -69,13 +69,8 @@ public record BackUpVolume(String volume) implements Decision<BackUpVolumeRespon
     /** Returns the ended policy without the destinations whose secrets are gone. */
     private static BackupPolicy endedPolicy(ClusterState state, VolumeBackups backups,
             BackUpVolumeResponse.Builder response) {
-        // An older release has kept only the locations.
-        List<BackupDestination> destinations = backups.hasEndedPolicy()
-                ? backups.getEndedPolicy().getDestinationsList()
-                : backups.getLocationsList().stream().filter(BackUpVolume::hasHistory)
-                        .map(BackupLocation::getDestination).distinct().toList();
         BackupPolicy.Builder policy = backups.getEndedPolicy().toBuilder().clearDestinations();
-        for (BackupDestination destination : destinations) {
+        for (BackupDestination destination : backups.getEndedPolicy().getDestinationsList()) {
             BackupSecrets.findProblem(state, destination).ifPresentOrElse(
                     problem -> response.addWarnings(destination.getS3() + " is left out: " + problem),
                     () -> policy.addDestinations(destination));

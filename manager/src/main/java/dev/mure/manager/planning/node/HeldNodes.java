@@ -12,10 +12,12 @@ import dev.mure.v1.SetNodeState;
  */
 public final class HeldNodes {
 
+    private static final String MESSAGE = "held: its agent has changes that the cluster has lost";
+
     private HeldNodes() {}
 
     public static boolean isHeld(Node node) {
-        return NodeMessages.saysHeld(node) && !NodeSessions.isConnected(node);
+        return node.getHeld() && !NodeSessions.isConnected(node);
     }
 
     /** The test for work that needs the node's agent: a held node is READY, but its agent gets no assignments. */
@@ -38,7 +40,7 @@ public final class HeldNodes {
                         .setNodeId(nodeId)
                         .setState(NodeState.NODE_STATE_READY)
                         .setHeld(held)
-                        .setMessage(held ? NodeMessages.HELD : ""))
+                        .setMessage(held ? MESSAGE : ""))
                 .build();
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.node;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -31,7 +32,7 @@ public record NodeUnavailability(Kind kind, String description) {
     public static Optional<NodeUnavailability> of(Node node) {
         if (node.getState() != NodeState.NODE_STATE_READY) {
             return Optional.of(new NodeUnavailability(Kind.DOWN,
-                    NodeMessages.downSince(node).map(since -> "down since " + since).orElse("down")));
+                    node.hasDownSince() ? "down since " + Timestamps.toString(node.getDownSince()) : "down"));
         }
         if (HeldNodes.isHeld(node)) {
             return Optional.of(new NodeUnavailability(Kind.HELD, "held, because history was lost"));

@@ -7,7 +7,6 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.judging.Dependencies;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.planning.task.RecurringFailures;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -126,7 +125,7 @@ final class FailurePlanner implements Planner {
         FailureHistory.Builder next = history.toBuilder().setFailedCount(history.getFailedCount() + failures.size());
         for (Task task : failures) {
             next.setNewest(copyOf(state, task));
-            if (ErrorReasons.of(task).getCode() == ErrorReason.Code.OUT_OF_MEMORY) {
+            if (task.getStatus().getErrorReason().getCode() == ErrorReason.Code.OUT_OF_MEMORY) {
                 next.setOutOfMemoryCount(next.getOutOfMemoryCount() + 1);
             }
             if (task.getStatus().getContainer().getStarted()) {

@@ -67,14 +67,9 @@ public final class RolloutStates {
                 || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
     }
 
-    /**
-     * Returns the time at which the rollout was paused; empty if it is not paused. Older leaders do not record this
-     * time, so the time of the last change is the fallback.
-     */
+    /** Returns the time at which the rollout was paused; empty if it is not paused. */
     public static Optional<Timestamp> pausedAt(Rollout rollout) {
-        return isPaused(rollout)
-                ? Optional.of(rollout.hasPausedAt() ? rollout.getPausedAt() : rollout.getMeta().getUpdatedAt())
-                : Optional.empty();
+        return isPaused(rollout) ? Optional.of(rollout.getPausedAt()) : Optional.empty();
     }
 
     /** True if the rollout is a rollback to an older revision. */

@@ -104,7 +104,7 @@ public final class EffectiveTaskState {
      * task or its revision.
      */
     public static boolean wasRefusedItsVolume(Task task) {
-        return TaskStates.isTerminal(task) && VOLUME_REFUSALS.contains(ErrorReasons.of(task).getCode());
+        return TaskStates.isTerminal(task) && VOLUME_REFUSALS.contains(task.getStatus().getErrorReason().getCode());
     }
 
     /** True if the task did not start because a disk of its node is read-only, failing or hung. */

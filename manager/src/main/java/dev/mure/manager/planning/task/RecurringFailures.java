@@ -83,7 +83,7 @@ public enum RecurringFailures {
     /** Counts a failure of the service's program. */
     public static FailureHistory add(ClusterState state, Service service, FailureHistory history, FailedTask failed) {
         Task task = failed.getTask();
-        boolean outOfMemory = ErrorReasons.of(task).getCode() == ErrorReason.Code.OUT_OF_MEMORY;
+        boolean outOfMemory = task.getStatus().getErrorReason().getCode() == ErrorReason.Code.OUT_OF_MEMORY;
         boolean isCurrent = new CurrentSpec(state, service).isUpToDate(task);
         long revision = isCurrent ? service.getRevision() : task.getRevision();
         RevisionFailures.Builder totals = totalsOf(history, revision).map(RevisionFailures::toBuilder)

@@ -28,8 +28,7 @@ public record TaskStop(Task task, long sinceMillis, long killAtMillis) {
                 || TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING)) {
             return Optional.empty();
         }
-        // An older manager has recorded only the second time.
-        long since = Math.max(task.getDesired().getClockMillis(), task.getLeaving().getClockMillis());
+        long since = task.getDesired().getClockMillis();
         return Optional.of(new TaskStop(task, since, killAtMillis(state, task, since)));
     }
 

@@ -38,6 +38,7 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
             TreePMap.empty(), RequestTable.emptyWithHorizon(0), NoOpTable.EMPTY, ObjectTable.EMPTY, EventTable.EMPTY,
+            Originals.NONE,
             0, FeatureLevel.CURRENT);
 
     private final long index;
@@ -54,6 +55,7 @@ public final class ClusterState {
     private final NoOpTable noOps;
     private final ObjectTable objects;
     private final EventTable events;
+    private final Originals originals;
     private final long sizeBytes;
     /** Not replicated: lowered only on the copy that one decision sees. */
     private final int levelCeiling;
@@ -61,7 +63,8 @@ public final class ClusterState {
     ClusterState(long index, long clockMillis, Timestamp wallTime, Optional<Cluster> cluster,
             TreePMap<String, Node> nodes, ServiceTable services, RevisionTable revisions,
             TreePMap<String, Rollout> rollouts, TaskTable tasks, TreePMap<String, SlotIndex> slots,
-            RequestTable requests, NoOpTable noOps, ObjectTable objects, EventTable events, long sizeBytes,
+            RequestTable requests, NoOpTable noOps, ObjectTable objects, EventTable events, Originals originals,
+            long sizeBytes,
             int levelCeiling) {
         this.index = index;
         this.clockMillis = clockMillis;
@@ -77,6 +80,7 @@ public final class ClusterState {
         this.noOps = noOps;
         this.objects = objects;
         this.events = events;
+        this.originals = originals;
         this.sizeBytes = sizeBytes;
         this.levelCeiling = levelCeiling;
     }
@@ -129,7 +133,7 @@ public final class ClusterState {
     /** Returns a copy of this state for a decision that must not use optional features above the given level. */
     public ClusterState withLevelCeiling(int level) {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, sizeBytes, level);
+                slots, requests, noOps, objects, events, originals, sizeBytes, level);
     }
 
     /**
@@ -138,7 +142,7 @@ public final class ClusterState {
      */
     public ClusterState withClocks(long nowMillis, Timestamp now) {
         return new ClusterState(index, nowMillis, now, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, sizeBytes, levelCeiling);
+                slots, requests, noOps, objects, events, originals, sizeBytes, levelCeiling);
     }
 
     int levelCeiling() {
@@ -198,6 +202,11 @@ public final class ClusterState {
 
     public Optional<Task> task(String id) {
         return tasks.find(id);
+    }
+
+    /** Returns a task as the guards of mutations see it, without the changes of {@link StoredData}. */
+    public Optional<Task> originalTask(String id) {
+        return task(id).map(originals::of);
     }
 
     /** Returns all tasks, ordered by id. */
@@ -377,19 +386,28 @@ public final class ClusterState {
         return cluster.isPresent() && managersWithout(Feature.NO_OP_RECORDS).isEmpty();
     }
 
-    /** Returns the records of a snapshot, grouped by kind and in key order. */
+    /** Returns the records of a snapshot, grouped by kind and in key order. They hold the {@link Originals}. */
     public Stream<SnapshotRecord> records() {
+        return records(originals);
+    }
+
+    /** Returns the same records with the objects as readers of the state see them. */
+    public Stream<SnapshotRecord> convertedRecords() {
+        return records(Originals.NONE);
+    }
+
+    private Stream<SnapshotRecord> records(Originals forms) {
         return Stream.of(
                 cluster.stream().map(
                         value -> SnapshotRecord.newBuilder().setCluster(value).addAllEvents(events.all().toList())
                                 .setEventHorizon(events.horizon()).addAllNoOps(noOps.byIndex().values())),
-                nodes.values().stream().map(value -> SnapshotRecord.newBuilder().setNode(value)),
+                nodes.values().stream().map(value -> SnapshotRecord.newBuilder().setNode(forms.of(value))),
                 services().stream().map(value -> SnapshotRecord.newBuilder().setService(value)),
-                revisions.all().map(value -> SnapshotRecord.newBuilder().setRevision(value)),
-                rollouts.values().stream().map(value -> SnapshotRecord.newBuilder().setRollout(value)),
-                tasks().stream().map(value -> SnapshotRecord.newBuilder().setTask(value)),
+                revisions.all().map(value -> SnapshotRecord.newBuilder().setRevision(forms.of(value))),
+                rollouts.values().stream().map(value -> SnapshotRecord.newBuilder().setRollout(forms.of(value))),
+                tasks().stream().map(value -> SnapshotRecord.newBuilder().setTask(forms.of(value))),
                 requests.byIndex().values().stream().map(value -> SnapshotRecord.newBuilder().setRequest(value)),
-                objects.byId().values().stream().map(value -> SnapshotRecord.newBuilder().setNamed(value)))
+                objects.byId().values().stream().map(value -> SnapshotRecord.newBuilder().setNamed(forms.of(value))))
                 .flatMap(kind -> kind)
                 .map(SnapshotRecord.Builder::build);
     }
@@ -501,5 +519,9 @@ public final class ClusterState {
 
     EventTable eventTable() {
         return events;
+    }
+
+    Originals originals() {
+        return originals;
     }
 }

@@ -1,7 +1,6 @@
 package dev.mure.manager.state.store;
 
 import dev.mure.v1.Event;
-import dev.mure.v1.SnapshotRecord;
 import java.util.List;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
@@ -17,11 +16,9 @@ record EventTable(TreePMap<Long, List<Event>> byIndex, int count, Event horizon)
 
     static final EventTable EMPTY = new EventTable(TreePMap.empty(), 0, Event.getDefaultInstance());
 
-    /** Builds the table from the cluster's record in a snapshot. */
-    static EventTable of(SnapshotRecord record) {
-        List<Event> events = record.getEventsList();
-        EventTable table = new EventTable(TreePMap.empty(), 0,
-                record.hasEventHorizon() ? record.getEventHorizon() : estimateHorizon(events));
+    /** Builds the table from the events of a snapshot, oldest first. */
+    static EventTable of(List<Event> events, Event horizon) {
+        EventTable table = new EventTable(TreePMap.empty(), 0, horizon);
         for (int from = 0; from < events.size();) {
             long index = events.get(from).getIndex();
             int to = from + 1;
@@ -32,15 +29,6 @@ record EventTable(TreePMap<Long, List<Event>> byIndex, int count, Event horizon)
             from = to;
         }
         return table;
-    }
-
-    /** Older releases store no horizon. Unless the cluster is too young to have evicted events, assume the worst. */
-    private static Event estimateHorizon(List<Event> events) {
-        if (events.isEmpty() || (events.size() < Applier.MAX_EVENTS / 2
-                && events.getLast().getClockMillis() <= Applier.EVENT_RETENTION_MILLIS)) {
-            return Event.getDefaultInstance();
-        }
-        return positionOf(events.getFirst()).toBuilder().setIndex(events.getFirst().getIndex() - 1).build();
     }
 
     private static Event positionOf(Event event) {

@@ -59,6 +59,8 @@ final class Mutations {
      */
     static final long REMOVED_NODE_RETENTION_MILLIS = 91L * 24 * 60 * 60 * 1000;
 
+    static final String UNKNOWN_TASK_MESSAGE = "reported by an agent, but not in the cluster state";
+
     private static final int DATA_KEY_BYTES = 32;
 
     private final StateDraft draft;
@@ -472,7 +474,7 @@ final class Mutations {
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_REMOVE))
                 .setStatus(TaskStatus.newBuilder()
                         .setState(TaskState.TASK_STATE_ASSIGNED)
-                        .setMessage("reported by an agent, but not in the cluster state"))
+                        .setMessage(UNKNOWN_TASK_MESSAGE))
                 .build());
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.state.store;
 
+import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Event;
@@ -16,11 +17,14 @@ import dev.mure.v1.Task;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.pcollections.TreePMap;
 
 /**
  * A mutable builder for the next state. Holds the same immutable tables, replaces them on every change, and records the
  * delta. Not thread-safe.
+ *
+ * <p>The tables get each object as {@link StoredData} converts it, but the getters return its original.
  */
 final class StateDraft {
 
@@ -38,6 +42,7 @@ final class StateDraft {
     private NoOpTable noOps;
     private ObjectTable objects;
     private EventTable events;
+    private Originals originals;
     private long sizeBytes;
     private final int levelCeiling;
     private final StateDelta.Builder delta = new StateDelta.Builder();
@@ -58,6 +63,7 @@ final class StateDraft {
         noOps = base.noOpTable();
         objects = base.objectTable();
         events = base.eventTable();
+        originals = base.originals();
         sizeBytes = base.sizeBytes();
         levelCeiling = base.levelCeiling();
     }
@@ -74,7 +80,7 @@ final class StateDraft {
     /** Returns the draft's current state. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                slots, requests, noOps, objects, events, sizeBytes, levelCeiling);
+                slots, requests, noOps, objects, events, originals, sizeBytes, levelCeiling);
     }
 
     /** Returns the changes since the draft was created. */
@@ -110,6 +116,10 @@ final class StateDraft {
     }
 
     Optional<Node> node(String id) {
+        return convertedNode(id).map(originals::of);
+    }
+
+    private Optional<Node> convertedNode(String id) {
         return Optional.ofNullable(nodes.get(id));
     }
 
@@ -122,19 +132,34 @@ final class StateDraft {
     }
 
     Optional<Revision> revision(String serviceId, long number) {
-        return revisions.find(serviceId, number);
+        return revisions.find(serviceId, number).map(originals::of);
     }
 
     Optional<Rollout> rollout(String serviceId) {
-        return Optional.ofNullable(rollouts.get(serviceId));
+        return Optional.ofNullable(rollouts.get(serviceId)).map(originals::of);
     }
 
     Optional<Task> task(String id) {
-        return tasks.find(id);
+        return tasks.find(id).map(originals::of);
     }
 
     Optional<RequestRecord> request(String id) {
         return requests.find(id);
+    }
+
+    /** Converts an object that is being stored, and retains its original if they differ. */
+    private <T extends Message> T convert(T original, UnaryOperator<T> conversion) {
+        T converted = conversion.apply(original);
+        if (converted.equals(original)) {
+            originals = originals.minus(original);
+            return original;
+        }
+        originals = originals.plus(original);
+        return converted;
+    }
+
+    private void forgetOriginal(Message removed) {
+        originals = originals.minus(removed);
     }
 
     void putCluster(Cluster value) {
@@ -153,18 +178,19 @@ final class StateDraft {
 
     void putNode(Node node) {
         sizeBytes += RecordSizes.of(node) - node(node.getId()).map(RecordSizes::of).orElse(0L);
-        replaceNodes(nodes.plus(node.getId(), node), node.getId());
+        replaceNodes(nodes.plus(node.getId(), convert(node, StoredData::node)), node.getId());
     }
 
     void removeNode(String id) {
         sizeBytes -= node(id).map(RecordSizes::of).orElse(0L);
+        node(id).ifPresent(this::forgetOriginal);
         replaceNodes(nodes.minus(id), id);
     }
 
     private void replaceNodes(TreePMap<String, Node> next, String id) {
-        boolean allowedSteadySlots = SlotIndex.allowsSteadySlots(node(id));
+        boolean allowedSteadySlots = SlotIndex.allowsSteadySlots(convertedNode(id));
         nodes = next;
-        if (SlotIndex.allowsSteadySlots(node(id)) != allowedSteadySlots) {
+        if (SlotIndex.allowsSteadySlots(convertedNode(id)) != allowedSteadySlots) {
             tasks.onNode(id).stream().filter(TaskStates::isRunning).forEach(this::indexSlotOf);
         }
         delta.markNode(id);
@@ -185,11 +211,13 @@ final class StateDraft {
     void putRevision(Revision revision) {
         sizeBytes += RecordSizes.of(revision)
                 - revision(revision.getServiceId(), revision.getNumber()).map(RecordSizes::of).orElse(0L);
-        replaceRevisions(revisions.plus(revision), revision.getServiceId(), revision.getNumber());
+        replaceRevisions(revisions.plus(convert(revision, StoredData::revision)), revision.getServiceId(),
+                revision.getNumber());
     }
 
     void removeRevision(String serviceId, long number) {
         sizeBytes -= revision(serviceId, number).map(RecordSizes::of).orElse(0L);
+        revision(serviceId, number).ifPresent(this::forgetOriginal);
         replaceRevisions(revisions.minus(serviceId, number), serviceId, number);
     }
 
@@ -206,12 +234,13 @@ final class StateDraft {
 
     void putRollout(Rollout rollout) {
         sizeBytes += RecordSizes.of(rollout) - rollout(rollout.getServiceId()).map(RecordSizes::of).orElse(0L);
-        rollouts = rollouts.plus(rollout.getServiceId(), rollout);
+        rollouts = rollouts.plus(rollout.getServiceId(), convert(rollout, StoredData::rollout));
         delta.markService(rollout.getServiceId());
     }
 
     void removeRollout(String serviceId) {
         sizeBytes -= rollout(serviceId).map(RecordSizes::of).orElse(0L);
+        rollout(serviceId).ifPresent(this::forgetOriginal);
         rollouts = rollouts.minus(serviceId);
         delta.markService(serviceId);
     }
@@ -219,7 +248,7 @@ final class StateDraft {
     /** Adds a task that does not exist yet. */
     void addTask(Task task) {
         sizeBytes += RecordSizes.of(task);
-        tasks = tasks.plus(task, this::demandOf);
+        tasks = tasks.plus(convert(task, StoredData::task), this::demandOf);
         indexSlotOf(task);
         delta.markTask(task.getId(), task.getServiceId());
     }
@@ -227,17 +256,19 @@ final class StateDraft {
     /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions and nodes. */
     void addTasks(Collection<Task> all) {
         sizeBytes += all.stream().mapToLong(RecordSizes::of).sum();
-        tasks = TaskTable.of(all, this::demandOf);
+        tasks = TaskTable.of(all.stream().map(task -> convert(task, StoredData::task)).toList(), this::demandOf);
         for (String serviceId : tasks.byService().sets().keySet()) {
-            slots = slots.plus(serviceId, SlotIndex.of(tasks.ofService(serviceId), this::node));
+            slots = slots.plus(serviceId, SlotIndex.of(tasks.ofService(serviceId), this::convertedNode));
         }
     }
 
     /** Replaces an existing task with its next version, which has the same id, service, slot and creation version. */
     void replaceTask(Task before, Task after) {
         sizeBytes += RecordSizes.of(after) - RecordSizes.of(before);
-        tasks = tasks.replace(before, after, this::demandOf);
-        if (!SlotIndex.isUnaffected(before, after)) {
+        Task replaced = tasks.find(before.getId()).orElseThrow();
+        Task converted = convert(after, StoredData::task);
+        tasks = tasks.replace(replaced, converted, this::demandOf);
+        if (!SlotIndex.isUnaffected(replaced, converted)) {
             indexSlotOf(after);
         }
         delta.markTask(after.getId(), after.getServiceId());
@@ -245,6 +276,7 @@ final class StateDraft {
 
     void removeTask(Task task) {
         sizeBytes -= RecordSizes.of(task);
+        forgetOriginal(task);
         tasks = tasks.minus(task, this::demandOf);
         indexSlotOf(task);
         delta.markTaskRemoved(task.getId(), task.getNodeId(), task.getServiceId());
@@ -253,7 +285,7 @@ final class StateDraft {
     private void indexSlotOf(Task task) {
         String serviceId = task.getServiceId();
         SlotIndex next = slots.getOrDefault(serviceId, SlotIndex.EMPTY)
-                .with(task.getSlot(), tasks.ofSlot(serviceId, task.getSlot()), this::node);
+                .with(task.getSlot(), tasks.ofSlot(serviceId, task.getSlot()), this::convertedNode);
         slots = next.isEmpty() ? slots.minus(serviceId) : slots.plus(serviceId, next);
     }
 
@@ -262,21 +294,22 @@ final class StateDraft {
     }
 
     Optional<NamedObject> object(String id) {
-        return objects.find(id);
+        return objects.find(id).map(originals::of);
     }
 
     Optional<NamedObject> objectNamed(NamedObject.KindCase kind, String name) {
-        return objects.findByName(kind, name);
+        return objects.findByName(kind, name).map(originals::of);
     }
 
     void putObject(NamedObject object) {
         sizeBytes += RecordSizes.of(object) - object(object.getId()).map(RecordSizes::of).orElse(0L);
-        objects = objects.plus(object);
+        objects = objects.plus(convert(object, StoredData::object));
         delta.markObject(object.getId());
     }
 
     void removeObject(String id) {
         sizeBytes -= object(id).map(RecordSizes::of).orElse(0L);
+        object(id).ifPresent(this::forgetOriginal);
         objects = objects.minus(id);
         delta.markObject(id);
     }
@@ -295,7 +328,7 @@ final class StateDraft {
     }
 
     void restoreEvents(SnapshotRecord restored) {
-        events = EventTable.of(restored);
+        events = EventTable.of(restored.getEventsList(), StoredData.eventHorizon(restored));
     }
 
     void putRequest(RequestRecord request) {

@@ -68,12 +68,11 @@ public final class TaskStates {
         return failsAfterEarlyPass(task) || isKeptUnhealthy(task);
     }
 
-    /** True if the task's program may have written. Older agents indicate that only by an exit code. */
+    /** True if the task's program may have written. */
     public static boolean hasStarted(Task task) {
         TaskStatus status = task.getStatus();
         return isRunning(task) || status.getState() == TaskState.TASK_STATE_COMPLETE
-                || status.getRunningClockMillis() > 0 || status.getContainer().getStarted()
-                || status.getContainer().getExitCode() != 0;
+                || status.getRunningClockMillis() > 0 || status.getContainer().getStarted();
     }
 
     /**

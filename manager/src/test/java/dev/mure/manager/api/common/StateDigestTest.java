@@ -4,21 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Named.named;
 
 import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.ErrorReason;
+import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Event;
+import dev.mure.v1.ExplainPending;
 import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NoOpRecord;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.RequestRecord;
+import dev.mure.v1.SetNodeState;
 import dev.mure.v1.SnapshotRecord;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Transaction;
 import java.util.List;
 import java.util.function.Consumer;
@@ -53,16 +61,16 @@ class StateDigestTest {
                         task.getLeavingBuilder().getOrderBuilder().clearClockMillis();
                     }
                 })),
-                named("the earlier message of a discarded task", inTasks(task -> {
-                    if (task.getId().equals("unknown")) {
-                        task.getStatusBuilder().setMessage("held by an agent, known to nobody");
-                    }
-                })),
-                named("the scheduler's reason", inTasks(task -> {
-                    if (task.getNodeId().isEmpty()) {
-                        task.getStatusBuilder().getErrorReasonBuilder().setCode(ErrorReason.Code.NO_SUITABLE_NODE);
-                    }
-                })),
+                named("the earlier message of a discarded task", inTask("unknown",
+                        task -> task.getStatusBuilder().setMessage("held by an agent, known to nobody"))),
+                named("no code of the scheduler's reason",
+                        inTask("t", task -> task.getStatusBuilder().clearErrorReason())),
+                named("no code of an agent's error",
+                        inTask("failed", task -> task.getStatusBuilder().clearErrorReason())),
+                named("only the message of a held node", inNode("held", Node.Builder::clearHeld)),
+                named("only the message of a node that is down", inNode("down", Node.Builder::clearDownSince)),
+                named("the time of an earlier outage", inNode("down", node -> node.setDownSince(Timestamps.EPOCH))),
+                named("the outage of a node that is back", inNode("held", node -> node.setDownSince(Timestamps.EPOCH))),
                 named("a newer release's field", inTasks(task -> task.getStatusBuilder().setUnknownFields(unknown))));
     }
 
@@ -81,6 +89,14 @@ class StateDigestTest {
                         inTasks(task -> task.getDesiredBuilder().setState(TaskState.TASK_STATE_REMOVE))),
                 named("a task's message", inTasks(task -> task.getStatusBuilder().setMessage("other"))),
                 named("a task that is not leaving", inTasks(Task.Builder::clearLeaving)),
+                named("the scheduler's code", inTask("t",
+                        task -> task.getStatusBuilder().getErrorReasonBuilder().setCode(Code.WAITING_FOR_DATA))),
+                named("an agent's code", inTask("failed",
+                        task -> task.getStatusBuilder().getErrorReasonBuilder().setCode(Code.DISK_FULL))),
+                named("a discarded task's message",
+                        inTask("unknown", task -> task.getStatusBuilder().setMessage("other"))),
+                named("a held node", inNode("broken", node -> node.setHeld(true))),
+                named("the start of an outage", inNode("left", node -> node.setDownSince(Timestamps.EPOCH))),
                 named("a retained request", record -> {
                     if (record.hasRequest()) {
                         record.getRequestBuilder().setId("other");
@@ -120,6 +136,22 @@ class StateDigestTest {
         };
     }
 
+    private static Consumer<SnapshotRecord.Builder> inTask(String id, Consumer<Task.Builder> edit) {
+        return inTasks(task -> {
+            if (task.getId().equals(id)) {
+                edit.accept(task);
+            }
+        });
+    }
+
+    private static Consumer<SnapshotRecord.Builder> inNode(String id, Consumer<Node.Builder> edit) {
+        return record -> {
+            if (record.getNode().getId().equals(id)) {
+                edit.accept(record.getNodeBuilder());
+            }
+        };
+    }
+
     private static ClusterState edited(ClusterState state, Consumer<SnapshotRecord.Builder> edit) {
         return ClusterState.restore(state.snapshotHeader().build(), state.records().map(record -> {
             SnapshotRecord.Builder builder = record.toBuilder();
@@ -136,6 +168,18 @@ class StateDigestTest {
                 .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")))
                 .addMutations(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t").setServiceId("s")
                         .setDesired(desired).setLeaving(Leaving.newBuilder().setOrder(desired))))
+                .addMutations(Mutation.newBuilder().setExplainPending(ExplainPending.newBuilder().setTaskId("t")
+                        .setError("no suitable node").setCode(Code.NO_SUITABLE_NODE)))
+                .addMutations(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("failed").setServiceId("s")
+                        .setNodeId("down").setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
+                                .setError("task: non-zero exit (1)")
+                                .setErrorReason(ErrorReason.newBuilder().setCode(Code.NON_ZERO_EXIT)))))
+                .addAllMutations(node(HeldNodes.hold("held").getSetNodeState().toBuilder()))
+                .addAllMutations(node(nodeState("broken", NodeState.NODE_STATE_READY, "its engine does not respond")))
+                .addAllMutations(node(nodeState("left", NodeState.NODE_STATE_DOWN, "left the swarm")))
+                .addAllMutations(node(
+                        nodeState("down", NodeState.NODE_STATE_DOWN, "agent not heard from since 1970-01-01T00:01:00Z")
+                                .setDownSince(Timestamps.fromSeconds(60))))
                 .addMutations(Mutation.newBuilder()
                         .setDiscardUnknownTask(DiscardUnknownTask.newBuilder().setTaskId("unknown").setNodeId("n1")))
                 .setRequest(RequestRecord.newBuilder().setId("request"))
@@ -143,6 +187,15 @@ class StateDigestTest {
                 .addEvents(Event.newBuilder().setId("c"))
                 .build();
         return Applier.applyAhead(ClusterState.empty(), transaction).state();
+    }
+
+    private static SetNodeState.Builder nodeState(String id, NodeState state, String message) {
+        return SetNodeState.newBuilder().setNodeId(id).setState(state).setMessage(message);
+    }
+
+    private static List<Mutation> node(SetNodeState.Builder state) {
+        return List.of(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(state.getNodeId())).build(),
+                Mutation.newBuilder().setSetNodeState(state).build());
     }
 
     private static ClusterState withNode(String id, long clockMillis) {

@@ -53,6 +53,7 @@ class RandomHistoryTest {
             }
         }
         assertThat(replica.records()).containsExactlyElementsOf(ahead.records().toList());
+        assertThat(replica.convertedRecords()).containsExactlyElementsOf(ahead.convertedRecords().toList());
         assertThat(replica.snapshotHeader().build()).isEqualTo(ahead.snapshotHeader().build());
         assertThat(ahead.sizeBytes()).isEqualTo(replica.sizeBytes()).isEqualTo(snapshotRoundTrip(ahead).sizeBytes());
         assertIndexesConsistent(ahead);
@@ -161,9 +162,19 @@ class RandomHistoryTest {
             case 8 -> random.nextInt(4) == 0
                     ? MutationSamples.removeObject("o" + random.nextInt(4))
                     : MutationSamples.secret("o" + random.nextInt(4), random.nextBoolean() ? "x" : "y");
-            default ->
-                    MutationSamples.observe(task, node, "s" + random.nextInt(2), STATES[random.nextInt(STATES.length)]);
+            default -> randomObservation(random, task, node);
         };
+    }
+
+    /** Some have the form of an agent without error codes, which is converted. */
+    private static Mutation randomObservation(Random random, String task, String node) {
+        Mutation.Builder observation = MutationSamples
+                .observe(task, node, "s" + random.nextInt(2), STATES[random.nextInt(STATES.length)]).toBuilder();
+        if (random.nextBoolean()) {
+            observation.getObserveTaskBuilder().getStatusBuilder().setError("task: non-zero exit (1)")
+                    .getContainerBuilder().setExitCode(1);
+        }
+        return observation.build();
     }
 
     private static TaskSpec randomSpec(Random random) {

@@ -24,7 +24,7 @@ public final class SlotIndexes {
         return new ClusterState(state.index(), state.clockMillis(), state.wallTime(), state.cluster(),
                 state.nodeTable(), state.serviceTable(), state.revisionTable(), state.rolloutTable(),
                 state.taskTable(), indexes, state.requestTable(), state.noOpTable(), state.objectTable(),
-                state.eventTable(), state.sizeBytes(), state.levelCeiling());
+                state.eventTable(), state.originals(), state.sizeBytes(), state.levelCeiling());
     }
 
     /** Asserts that the incrementally maintained indexes equal those that are built from the tasks and nodes. */

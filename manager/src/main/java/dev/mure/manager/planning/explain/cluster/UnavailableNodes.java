@@ -1,14 +1,12 @@
 package dev.mure.manager.planning.explain.cluster;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKeys;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.node.NodeGrace;
-import dev.mure.manager.planning.node.NodeMessages;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -140,7 +138,7 @@ public record UnavailableNodes(ClusterState state, long nowMillis) {
     }
 
     public static Optional<Timestamp> downSince(Node node) {
-        return NodeMessages.downSince(node).map(ProtoTime::toTimestamp);
+        return Optional.of(node).filter(Node::hasDownSince).map(Node::getDownSince);
     }
 
     /** Omits drained and paused nodes, which still transfer data. */

@@ -10,7 +10,6 @@ import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.MoveUsers;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.v1.ErrorReason;
@@ -115,7 +114,7 @@ public record MoveCauses(ClusterState state) {
 
     /** Advises on a task whose agent found another marker beside the data than expected. */
     public Advice adviseOnRefusal(Task failed) {
-        ErrorReason reason = ErrorReasons.of(failed);
+        ErrorReason reason = failed.getStatus().getErrorReason();
         String volume = ShellQuoting.quote(reason.getSubject());
         String restore = "mure volume restore " + BackupGroups.restoreArguments(state, reason.getSubject());
         if (reason.getCode() == Code.VOLUME_MARKER_UNREADABLE) {

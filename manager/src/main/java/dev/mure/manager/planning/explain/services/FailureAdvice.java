@@ -11,7 +11,6 @@ import dev.mure.manager.planning.explain.network.PortAdvice;
 import dev.mure.manager.planning.explain.releases.DowngradeAdvice;
 import dev.mure.manager.planning.explain.releases.RepairAdvice;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
@@ -131,7 +130,7 @@ public record FailureAdvice(ClusterState state) {
             case VOLUME_DIFFERS -> spec.getContainer()
                     .getMountsList()
                     .stream()
-                    .filter(mount -> mount.getSource().equals(ErrorReasons.of(failed).getSubject()))
+                    .filter(mount -> mount.getSource().equals(failed.getStatus().getErrorReason().getSubject()))
                     .findFirst()
                     .map(mount -> new Advice("give the volume with the new options another name",
                             update + "--mount-rm " + ShellQuoting.quote(mount.getTarget()) + " --mount-add "
@@ -215,7 +214,7 @@ public record FailureAdvice(ClusterState state) {
     }
 
     private static String recreateFileCommand(Task failed, String service) {
-        ErrorReason reason = ErrorReasons.of(failed);
+        ErrorReason reason = failed.getStatus().getErrorReason();
         String kind = reason.getCode() == Code.SECRET_REMOVED ? "secret" : "config";
         String name = ShellQuoting.quote(reason.getSubject());
         return "mure " + kind + " create " + name + " FILE && mure service update --" + kind + "-rm " + name

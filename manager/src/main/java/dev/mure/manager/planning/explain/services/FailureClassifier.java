@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.explain.services;
 
 import dev.mure.manager.planning.explain.model.ProblemKind;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.RolloutFailure;
@@ -43,7 +42,7 @@ public final class FailureClassifier {
 
     public static ProblemKind classify(Task failed) {
         TaskStatus status = failed.getStatus();
-        return switch (ErrorReasons.of(failed).getCode()) {
+        return switch (status.getErrorReason().getCode()) {
             case OUT_OF_MEMORY -> ProblemKind.OUT_OF_MEMORY;
             case EXEC_FORMAT_ERROR -> ProblemKind.EXEC_FORMAT_ERROR;
             case UNHEALTHY, DEFAULT_PROBE_HOST_REJECTED, PROBE_HOST_REJECTED, IMAGE_HEALTH_CHECK_FAILED ->
@@ -77,7 +76,7 @@ public final class FailureClassifier {
     }
 
     static boolean isOutOfMemory(RolloutFailure failure) {
-        return ErrorReasons.of(failure.getErrorReason(), failure.getError()).getCode() == Code.OUT_OF_MEMORY;
+        return failure.getErrorReason().getCode() == Code.OUT_OF_MEMORY;
     }
 
     private static Optional<ProblemKind> engineProblem(TaskStatus status) {

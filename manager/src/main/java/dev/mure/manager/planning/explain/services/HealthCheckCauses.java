@@ -4,7 +4,6 @@ import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.ErrorReasons;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -88,7 +87,7 @@ public final class HealthCheckCauses {
 
     /** Returns advice for an unhealthy task if its agent suspects the check's settings. */
     static Optional<Advice> advice(Service service, Task failed) {
-        Code code = ErrorReasons.of(failed).getCode();
+        Code code = failed.getStatus().getErrorReason().getCode();
         if (code == Code.DEFAULT_PROBE_HOST_REJECTED) {
             return Optional.of(setHost(service, "if the program accepts only its own host names, "));
         }

@@ -164,13 +164,11 @@ public final class VolumePlanner implements Planner {
                 .orElseGet(() -> VolumeRecords.create(volume, ExpandedSpec.of(state, user)));
     }
 
-    /** For a failed task, older agents indicate only by an exit code that it had started. */
     private static boolean hasStarted(Task task) {
         TaskStatus status = task.getStatus();
         return switch (status.getState()) {
             case TASK_STATE_RUNNING, TASK_STATE_COMPLETE -> true;
-            case TASK_STATE_FAILED -> status.getRunningClockMillis() > 0 || status.getContainer().getStarted()
-                    || status.getContainer().getExitCode() != 0;
+            case TASK_STATE_FAILED -> status.getRunningClockMillis() > 0 || status.getContainer().getStarted();
             default -> false;
         };
     }

@@ -6,14 +6,16 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.ErrorReasons;
+import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.Transaction;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,7 +102,7 @@ class FailureClassifierTest {
     }
 
     private static void assertClassified(Task task, Case expected) {
-        assertThat(ErrorReasons.of(task)).isEqualTo(expected.reason());
+        assertThat(task.getStatus().getErrorReason()).isEqualTo(expected.reason());
         assertThat(FailureClassifier.classify(task)).isEqualTo(expected.problem);
         assertThat(EffectiveTaskState.wasRefusedItsVolume(task))
                 .isEqualTo(expected.problem == ProblemKind.VOLUME_REFUSED);
@@ -110,8 +112,9 @@ class FailureClassifierTest {
     }
 
     private static Task failed(ErrorReason reason, String text) {
-        return Task.newBuilder().setStatus(
-                TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED).setErrorReason(reason).setError(text))
-                .build();
+        Task.Builder task = Task.newBuilder().setId("t").setStatus(
+                TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED).setErrorReason(reason).setError(text));
+        Transaction stored = Transaction.newBuilder().addMutations(Mutation.newBuilder().setCreateTask(task)).build();
+        return Applier.applyAhead(ClusterState.empty(), stored).state().task("t").orElseThrow();
     }
 }

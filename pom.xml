@@ -634,7 +634,7 @@
           </executions>
         </plugin>
         <plugin>
-          <!-- In the libraries: fails the build if a public signature of the last release is gone or changed. -->
+          <!-- In the libraries: fails the build if a documented class loses or changes a signature of the last release. -->
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
           <version>1.1.0</version>
@@ -655,6 +655,27 @@
                 <skipXmlReport>true</skipXmlReport>
                 <parameter>
                   <onlyModified>true</onlyModified>
+                  <!-- The classes that the manual shows, and those that its examples reach. -->
+                  <includes>
+                    <include>dev.mure.client.MureClient</include>
+                    <include>dev.mure.client.RolloutEnd</include>
+                    <include>dev.mure.lab.CliResult</include>
+                    <include>dev.mure.lab.Lab</include>
+                    <include>dev.mure.lab.LocalCluster</include>
+                    <include>dev.mure.lab.ManagerNode</include>
+                    <include>dev.mure.lab.MureCli</include>
+                    <include>dev.mure.lab.MureProcess</include>
+                    <include>dev.mure.lab.NodeSnapshot</include>
+                    <include>dev.mure.lab.ProcessImages</include>
+                    <include>dev.mure.lab.SmallDisk</include>
+                    <include>dev.mure.lab.SteppedClock</include>
+                    <include>dev.mure.lab.TaskControl</include>
+                    <include>dev.mure.testkit.MureCluster</include>
+                  </includes>
+                  <excludes>
+                    <exclude>@dev.mure.lab.internal.Internal</exclude>
+                    <exclude>@java.lang.Deprecated</exclude>
+                  </excludes>
                   <!-- Supertypes of the baseline that are gone. Their removal is reported by itself, if they were public. -->
                   <ignoreMissingClassesByRegularExpressions>
                     <expression>dev\.mure\..*</expression>

@@ -124,20 +124,6 @@ public final class MureClient implements AutoCloseable {
         return new MureClient(new Failover(failover.managers(), failover.timeout(), false));
     }
 
-    /** @deprecated use {@link #withTimeout} */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
-    public MureClient withPatience(Duration timeout) {
-        return withTimeout(timeout);
-    }
-
-    /** @deprecated use {@link #withoutRetries} */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
-    public MureClient withoutRepeats() {
-        return withoutRetries();
-    }
-
     /** Returns a stub with every method of the API. Request ids are filled in automatically. */
     public ControlGrpc.ControlBlockingStub control() {
         return ControlGrpc.newBlockingStub(channel());

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * Thread-safe.
  */
 @Internal
-public class ClusterDirectory implements AutoCloseable {
+public final class ClusterDirectory implements AutoCloseable {
 
     /** Not {@code java.io.tmpdir}, because build tools set that to paths that are too long for Unix sockets. */
     public static final Path PARENT = Path.of("/tmp");
@@ -30,7 +30,7 @@ public class ClusterDirectory implements AutoCloseable {
     private final Process sweeper;
     private boolean closed;
 
-    ClusterDirectory(Path path) throws IOException {
+    private ClusterDirectory(Path path) throws IOException {
         this.path = path.toRealPath();
         try (InputStream script = Objects.requireNonNull(ClusterDirectory.class.getResourceAsStream("sweep.sh"))) {
             // Use a new session, so that signals to a terminal's or a build's processes do not reach the shell.
@@ -43,20 +43,11 @@ public class ClusterDirectory implements AutoCloseable {
 
     /** Creates a directory whose name starts with the prefix. */
     public static ClusterDirectory create(String prefix) {
-        return create(prefix, ClusterDirectory::new);
-    }
-
-    /** The constructor of this class or of its deprecated subclass. */
-    interface Factory<T> {
-        T create(Path path) throws IOException;
-    }
-
-    static <T> T create(String prefix, Factory<T> factory) {
         if (!Files.exists(Path.of("/proc/self/environ"))) {
             throw new LabFailure("managers and agents need Linux: run this in a virtual machine or a container");
         }
         try {
-            return factory.create(Files.createTempDirectory(PARENT, prefix));
+            return new ClusterDirectory(Files.createTempDirectory(PARENT, prefix));
         } catch (IOException e) {
             throw new LabFailure("cannot create a cluster directory in " + PARENT + ": " + e.getMessage(), e);
         }

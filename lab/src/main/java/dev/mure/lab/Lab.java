@@ -2,7 +2,6 @@ package dev.mure.lab;
 
 import dev.mure.lab.ClusterShape.Equipment;
 import dev.mure.lab.internal.Internal;
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,24 +18,11 @@ import java.util.Set;
  * }
  * }</pre>
  */
-@SuppressWarnings("InlineMeSuggester")
 public final class Lab {
 
     /** Limited because each manager and each agent is a JVM. */
     public static final int MAX_MANAGERS = 7;
     public static final int MAX_AGENTS = 20;
-
-    /** @deprecated Use {@link #MAX_MANAGERS}. */
-    @Deprecated
-    public static final int MOST_MANAGERS = MAX_MANAGERS;
-
-    /** @deprecated Use {@link #MAX_AGENTS}. */
-    @Deprecated
-    public static final int MOST_AGENTS = MAX_AGENTS;
-
-    /** @deprecated The lab's managers use their default election timeout. */
-    @Deprecated
-    public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(600);
 
     /**
      * True while AOT caches are being recorded in a lab. Its processes must then run exactly as in production, and
@@ -68,12 +54,6 @@ public final class Lab {
                 throw e;
             }
         }
-    }
-
-    /** @deprecated Use {@link #start(int, int)}, or the internal {@link #startHarness}. */
-    @Deprecated
-    public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
-        return new LocalCluster(startHarness(managers, agents, distribution, directory));
     }
 
     private static ClusterShape shape(int managers, int agents) {

@@ -2,7 +2,6 @@ package dev.mure.lab;
 
 import dev.mure.client.MureClient;
 import dev.mure.lab.control.ManagerApi;
-import dev.mure.lab.control.ManagerDoor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,12 +32,6 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
     /** Returns a client for the manager's HTTP socket. */
     public ManagerApi api() {
         return new ManagerApi(socket());
-    }
-
-    /** @deprecated use {@link #api} */
-    @Deprecated
-    public ManagerDoor door() {
-        return new ManagerDoor(socket());
     }
 
     /** Returns a Control API client for this manager only. */

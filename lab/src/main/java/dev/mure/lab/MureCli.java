@@ -125,22 +125,4 @@ public final class MureCli {
             throw new UncheckedIOException(e);
         }
     }
-
-    /** @deprecated Internal; see {@link #withoutCluster(TestDirectory)}. */
-    @Deprecated
-    public static MureCli withoutCluster(TestFolder home) {
-        return withoutCluster(new TestDirectory(home.path()));
-    }
-
-    /** @deprecated Use {@link #withInput}. */
-    @Deprecated
-    public MureCli piping(String text) {
-        return withInput(text);
-    }
-
-    /** @deprecated Use {@link #withWrapper}. */
-    @Deprecated
-    public MureCli behind(List<String> wrapperCommand) {
-        return withWrapper(wrapperCommand);
-    }
 }

@@ -184,11 +184,4 @@ public final class MureProcess {
             throw new IllegalStateException(e);
         }
     }
-
-    /** @deprecated Internal; see {@link #on(Network.Host, String, List, Path, TestDirectory)}. */
-    @Deprecated
-    public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts,
-            TestFolder directory) {
-        return on(host, name, arguments, hosts, new TestDirectory(directory.path()));
-    }
 }

@@ -41,12 +41,6 @@ public interface Network extends AutoCloseable {
         throw new UnsupportedOperationException("this network does not support packet loss");
     }
 
-    /** @deprecated Use {@link #dropPackets}. */
-    @Deprecated
-    default void lose(String to, int percent) {
-        dropPackets(to, percent);
-    }
-
     /** Limits a host's outgoing bandwidth, and drops packets that would be queued for more than half a second. */
     default void throttle(String from, int kilobitsPerSecond) {
         throw new UnsupportedOperationException("this network does not support slow links");

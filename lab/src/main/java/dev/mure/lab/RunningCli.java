@@ -81,10 +81,4 @@ public final class RunningCli {
             throw new UncheckedIOException(e);
         }
     }
-
-    /** @deprecated Use {@link #output}. */
-    @Deprecated
-    public String written() {
-        return output();
-    }
 }

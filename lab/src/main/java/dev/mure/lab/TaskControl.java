@@ -21,10 +21,6 @@ public class TaskControl {
         this.directory = directory;
     }
 
-    Path directory() {
-        return directory;
-    }
-
     /** Makes a task of {@code ending:1} exit by itself. */
     public void exit(String taskId, int exitCode) {
         try {

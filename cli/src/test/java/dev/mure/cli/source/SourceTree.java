@@ -1,6 +1,7 @@
 package dev.mure.cli.source;
 
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -34,7 +36,6 @@ final class SourceTree {
     private static final Pattern RETIRED_PHRASE = Pattern.compile("(?<![$\\w])(" + RETIRED_WORD
             + "|(is|are|not) good|(is|are) over|no other one|way back)\\b", Pattern.CASE_INSENSITIVE);
     private static final Pattern SOURCE_FILE = Pattern.compile("(.*/)?src/.*\\.(java|proto|js|mjs|css|html)");
-    private static final Pattern RELEASED_FILE = Pattern.compile("(client|lab|testkit)/src/main/.*");
     private static final Pattern WORD = Pattern.compile("[A-Z]+(?![a-z])|[A-Z]?[a-z]+");
     private static final Pattern NAME = Pattern.compile("\\w+");
     private static final Pattern GENERATED_ACCESSOR =
@@ -46,22 +47,11 @@ final class SourceTree {
     private static final String LITERAL = "\"\"\"(?:[^\\\\\"]++|\\\\.|\"(?!\"\"))*+\"\"\""
             + "|\"(?:[^\\\\\"]++|\\\\.)*+\"|'(?:[^\\\\']|\\\\.)++'";
     private static final Pattern COMMENT_OR_LITERAL = Pattern.compile(COMMENT + "|(" + LITERAL + ")", Pattern.DOTALL);
-    private static final String USES_DEPRECATED = "@SuppressWarnings(\"deprecation\")";
-    private static final Pattern TOKEN = Pattern.compile(
-            String.join("|", REFERENCE, COMMENT, LITERAL, Pattern.quote(USES_DEPRECATED), "@\\w++|[;{}]|(\\w++)"),
-            Pattern.DOTALL);
+    private static final Pattern TOKEN =
+            Pattern.compile(String.join("|", REFERENCE, COMMENT, LITERAL, "@\\w++|(\\w++)"), Pattern.DOTALL);
 
-    /**
-     * A source file.
-     *
-     * @param names the names in the file, except for those in deprecated released declarations
-     * @param deprecated true if the file's top-level class is such a declaration
-     */
-    private record Source(String path, Set<String> names, boolean deprecated) {
-
-        String directory() {
-            return path.substring(0, path.lastIndexOf('/'));
-        }
+    /** A source file, and the names in it. */
+    private record Source(String path, Set<String> names) {
 
         String fileName() {
             return path.substring(path.lastIndexOf('/') + 1);
@@ -118,7 +108,7 @@ final class SourceTree {
             }
         } else {
             // The web UI's templates mix code and text, so all of it is checked.
-            sources.add(new Source(path, Set.copyOf(matches(NAME, text).toList()), false));
+            sources.add(new Source(path, Set.copyOf(matches(NAME, text).toList())));
         }
     }
 
@@ -141,35 +131,9 @@ final class SourceTree {
         }
     }
 
-    /**
-     * Skips the deprecated declarations of released modules, and the declarations that deliberately use them. The
-     * compiler rejects any other use.
-     */
     private static Source parse(String path, String text) {
-        boolean released = RELEASED_FILE.matcher(path).matches();
-        Set<String> names = new HashSet<>();
-        boolean deprecated = false;
-        int depth = 0;
-        int skippedDepth = -1;
-        for (Matcher tokens = TOKEN.matcher(text); tokens.find();) {
-            String token = tokens.group();
-            if (token.equals("{")) {
-                depth++;
-            } else if (token.equals("}") || token.equals(";")) {
-                depth -= token.equals("}") ? 1 : 0;
-                skippedDepth = depth == skippedDepth ? -1 : skippedDepth;
-            } else if (skippedDepth < 0) {
-                if (released && token.equals("@Deprecated")) {
-                    deprecated |= depth == 0;
-                    skippedDepth = depth;
-                } else if (token.equals(USES_DEPRECATED)) {
-                    skippedDepth = depth;
-                } else if (tokens.group(1) != null) {
-                    names.add(token);
-                }
-            }
-        }
-        return new Source(path, names, deprecated);
+        return new Source(path,
+                TOKEN.matcher(text).results().map(token -> token.group(1)).filter(Objects::nonNull).collect(toSet()));
     }
 
     List<String> paths() {
@@ -178,7 +142,7 @@ final class SourceTree {
 
     /** Returns the paths of each group of top-level classes that share a name. */
     List<List<String>> duplicateClasses() {
-        return sources.stream().filter(source -> source.isClass() && !source.deprecated())
+        return sources.stream().filter(Source::isClass)
                 .collect(groupingBy(Source::fileName)).values().stream().filter(group -> group.size() > 1)
                 .map(group -> group.stream().map(Source::path).toList()).toList();
     }
@@ -197,8 +161,7 @@ final class SourceTree {
     List<String> retiredNames() {
         Map<String, Boolean> cache = new HashMap<>();
         return sources.stream().flatMap(source -> Stream
-                .concat(matches(NAME, source.deprecated() ? source.directory() : source.path()),
-                        source.names().stream())
+                .concat(matches(NAME, source.path()), source.names().stream())
                 .filter(name -> cache.computeIfAbsent(name, _ -> containsWord(name, RETIRED_WORD)))
                 .filter(name -> !problemCodes.contains(name) && !isFromSchema(name, source))
                 .distinct().sorted().map(name -> source.path() + ": " + name)).toList();

@@ -124,15 +124,8 @@ class SourceTreeArchitectureTest {
             a/src/main/resources/a.js      | query.patience                                     |
             a/src/main/java/A.java         | var kind = ProblemKind.ENGINE_TROUBLE;             |
             a/src/main/java/A.java         | int DISK_TROUBLE;                                  | DISK_TROUBLE
-            lab/src/main/java/A.java       | @Deprecated int door() { if (a) { b(); } door(); } |
-            lab/src/main/java/A.java       | @Deprecated int DOOR = 1; int duty;                | duty
-            lab/src/main/java/A.java       | @Deprecated int door() {} int duty() {}            | duty
-            lab/src/main/java/Folder.java  | @Deprecated class Folder { int door; }             |
-            lab/src/main/java/Folder.java  | class Other { @Deprecated int door; }              | Folder
-            a/src/main/java/A.java         | @Deprecated int door;                              | door
-            a/src/test/java/A.java         | @SuppressWarnings("deprecation") void a() { door(); } |
             """)
-    void detectsRetiredWordsExceptInReleasedAndGeneratedNames(String path, String text, String name)
+    void detectsRetiredWordsExceptInGeneratedNames(String path, String text, String name)
             throws IOException {
         write("proto/src/main/protobuf/a.proto", "message Query { int32 patience = 1; }");
         write("manager/src/main/java/ProblemKind.java", "enum ProblemKind { ENGINE_TROUBLE }");

@@ -43,11 +43,4 @@ public final class ControlException extends RuntimeException {
     public boolean isRetryable() {
         return kind != FailureKind.PERMANENT;
     }
-
-    /** @deprecated use {@link #isRetryable} */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
-    public boolean passes() {
-        return isRetryable();
-    }
 }

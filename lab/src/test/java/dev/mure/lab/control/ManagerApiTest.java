@@ -4,15 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.MessageLite;
-import dev.mure.lab.http.HttpBody;
-import dev.mure.lab.http.HttpExchange;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
-import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.WatchServiceRequest;
 import java.io.IOException;
-import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -95,23 +91,5 @@ class ManagerApiTest {
 
         assertThat(new ManagerApi(socket).watch(WatchServiceRequest.getDefaultInstance(),
                 progress -> progress.getIndex() > 0, TIMEOUT)).isEqualTo(PROGRESS);
-    }
-
-    @Test
-    @SuppressWarnings("deprecation")
-    void theDeprecatedClassesKeepWorking() throws Exception {
-        ManagerDoor api = new ManagerDoor(socket);
-        Future<String> request = serve("404 X", "text/plain", "missing");
-        assertThat(api.exchange("POST", "/x", HttpBody.json("{}"), TIMEOUT).text()).isEqualTo("missing");
-        assertThat(request.get()).startsWith("POST /x ").contains("Content-Type: application/json").endsWith("{}");
-
-        request = serve("200 OK", "application/connect+proto", "raw");
-        try (HttpExchange logs = api.readLogs(ReadLogsRequest.getDefaultInstance(), TIMEOUT)) {
-            assertThat(logs.body()).hasContent("raw");
-        }
-        assertThat(request.get()).startsWith("POST /mure.v1.Control/ReadLogs ").endsWith(envelope(0, ""));
-
-        assertThatThrownBy(() -> new ManagerDoor(socket.resolveSibling("none")).connect())
-                .isInstanceOf(SocketException.class);
     }
 }

@@ -3,7 +3,6 @@ package dev.mure.client;
 import com.google.protobuf.FieldMask;
 import com.google.protobuf.Message;
 import dev.mure.client.outcome.OutcomeRule;
-import dev.mure.client.outcome.OutcomeTracker;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.client.transport.Code;
@@ -26,7 +25,6 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
 import dev.mure.v1.UpdateGoal;
-import dev.mure.v1.UpdateOutcome;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.WatchClusterRequest;
@@ -44,7 +42,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -71,7 +68,6 @@ import java.util.function.UnaryOperator;
 public final class MureClient implements AutoCloseable {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final long MAX_JITTER_MILLIS = 100;
 
     private final Failover failover;
@@ -152,14 +148,10 @@ public final class MureClient implements AutoCloseable {
      * the newer spec. Never resumes a paused rollout, and keeps the image's digest while its name stays.
      */
     public UpdateServiceResponse modify(String service, UnaryOperator<ServiceSpec> change) {
-        return modify(service, ImageChoice.IMAGE_CHOICE_KEEP, change);
-    }
-
-    private UpdateServiceResponse modify(String service, ImageChoice choice, UnaryOperator<ServiceSpec> change) {
         Deadline deadline = Failover.deadlineAfter(failover.timeout());
         while (true) {
-            UpdateServiceRequest request =
-                    prepareUpdate(service, change).setKeepPaused(true).setImageChoice(choice).build();
+            UpdateServiceRequest request = prepareUpdate(service, change).setKeepPaused(true)
+                    .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP).build();
             try {
                 return control().updateService(request);
             } catch (StatusRuntimeException e) {
@@ -185,23 +177,9 @@ public final class MureClient implements AutoCloseable {
      * nodes resolve it. Never resumes a paused rollout, so the call is safe to repeat.
      */
     public UpdateServiceResponse updateImage(String service, String image) {
-        UnaryOperator<ServiceSpec> change = spec -> {
-            ServiceSpec.Builder changed = spec.toBuilder();
-            changed.getTaskBuilder().getContainerBuilder().setImage(image);
-            return changed.build();
-        };
-        return patch(service, "task.container.image", change).orElseGet(() -> modifyWithLookup(service, change));
-    }
-
-    private UpdateServiceResponse modifyWithLookup(String service, UnaryOperator<ServiceSpec> change) {
-        try {
-            return modify(service, ImageChoice.IMAGE_CHOICE_LOOK_UP, change);
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION) {
-                throw e;
-            }
-            return modify(service, ImageChoice.IMAGE_CHOICE_UNSPECIFIED, change);
-        }
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        spec.getTaskBuilder().getContainerBuilder().setImage(image);
+        return patch(service, "task.container.image", spec);
     }
 
     /** Sets the number of replicas of a replicated service. Never resumes a paused rollout. */
@@ -209,25 +187,17 @@ public final class MureClient implements AutoCloseable {
         if (replicas < 0) {
             throw new IllegalArgumentException("replicas: " + replicas + " (expected: 0 or more)");
         }
-        UnaryOperator<ServiceSpec> change =
-                spec -> spec.toBuilder().setReplicated(spec.getReplicated().toBuilder().setReplicas(replicas)).build();
-        return patch(service, "replicated.replicas", change).orElseGet(() -> modify(service, change));
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        spec.getReplicatedBuilder().setReplicas(replicas);
+        return patch(service, "replicated.replicas", spec);
     }
 
-    /** Returns empty if the manager or its leader is too old for patches. */
-    private Optional<UpdateServiceResponse> patch(String service, String path, UnaryOperator<ServiceSpec> change) {
-        try {
-            return Optional.of(control().patchService(PatchServiceRequest.newBuilder()
-                    .setService(service)
-                    .setSpec(change.apply(ServiceSpec.getDefaultInstance()))
-                    .setUpdateMask(FieldMask.newBuilder().addPaths(path))
-                    .build()));
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-                throw e;
-            }
-            return Optional.empty();
-        }
+    private UpdateServiceResponse patch(String service, String path, ServiceSpec.Builder spec) {
+        return control().patchService(PatchServiceRequest.newBuilder()
+                .setService(service)
+                .setSpec(spec)
+                .setUpdateMask(FieldMask.newBuilder().addPaths(path))
+                .build());
     }
 
     /** Rolls back to the last stable revision that is not rejected, or undoes a manual rollback directly before. */
@@ -292,25 +262,13 @@ public final class MureClient implements AutoCloseable {
 
     private RolloutEnd awaitRollout(String service, long index, UpdateGoal goal, Duration timeout,
             Consumer<ServiceProgress> observer) {
-        Deadline deadline = Failover.deadlineAfter(timeout);
-        OutcomeTracker tracker = new OutcomeTracker(goal);
-        WatchServiceRequest.Builder request =
-                WatchServiceRequest.newBuilder().setService(service).setMinIndex(index).setGoal(goal);
-        while (true) {
-            ServiceProgress last = followService(request.build(), Failover.remaining(deadline), progress -> {
-                observer.accept(progress);
-                UpdateOutcome outcome = tracker.observe(progress, System.nanoTime());
-                // An older manager sends no message when an outcome becomes due, so it has to be polled.
-                return OutcomeRule.isFinal(outcome)
-                        || (!progress.getService().hasOutcome() && outcome.getDueClockMillis() != 0);
-            });
-            UpdateOutcome outcome = tracker.outcome(System.nanoTime());
-            if (OutcomeRule.isFinal(outcome)) {
-                return RolloutEnd.of(last.getService().toBuilder().setOutcome(outcome).build());
-            }
-            request.setMinIndex(last.getIndex()).setGoal(outcome.getGoal());
-            failover.managers().sleep(POLL_INTERVAL);
-        }
+        WatchServiceRequest request =
+                WatchServiceRequest.newBuilder().setService(service).setMinIndex(index).setGoal(goal).build();
+        ServiceProgress last = followService(request, timeout, progress -> {
+            observer.accept(progress);
+            return false;
+        });
+        return RolloutEnd.of(last.getService());
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.mure.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.client.outcome.OutcomeRule;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.client.transport.HttpTarget;
 import dev.mure.client.transport.RpcException;
@@ -166,6 +167,9 @@ class MureClientTest {
                 .setState(RolloutState.valueOf("ROLLOUT_STATE_" + state));
         // Without a rollout, the outcome takes the monitor period.
         progress.getServiceBuilder().getSpecBuilder().getUpdateBuilder().getMonitorBuilder().setNanos(1);
+        progress.getServiceBuilder().setOutcome(
+                OutcomeRule.decide(UpdateGoals.update(2), progress.build(), 0).toBuilder()
+                        .setGoal(UpdateGoals.update(2)));
         return progress.build();
     }
 
@@ -208,15 +212,6 @@ class MureClientTest {
         assertThat(((WatchServiceRequest) second.requests.get(0)).getGoal()).isEqualTo(goal);
     }
 
-    @Test
-    void pollsAnOlderManagerUntilTheMonitorPeriodHasPassed() {
-        ServiceProgress.Builder idle = progress(8, 2, "UNSPECIFIED").toBuilder();
-        idle.getServiceBuilder().getSpecBuilder().getUpdateBuilder().getMonitorBuilder().setNanos(400_000_000);
-
-        assertThat(client(new ScriptedTransport("m1", idle.build(), idle.build())).withoutRetries()
-                .awaitRollout(UPDATED, TIMEOUT, progress -> {})).matches(RolloutEnd::completed);
-    }
-
     private static GetServiceResponse read(long specVersion) {
         return GetServiceResponse.newBuilder()
                 .setService(ServiceView.newBuilder().setId("id").setSpec(WEB).setSpecVersion(specVersion)).build();
@@ -250,18 +245,6 @@ class MureClientTest {
 
         assertThat(manager.requests).extracting(request -> ((PatchServiceRequest) request).getUpdateMask().getPaths(0))
                 .containsExactly("task.container.image", "replicated.replicas");
-    }
-
-    @Test
-    void readsAndWritesAtAnOlderManagerAndGoesOnAfterAFailedLookup() {
-        ScriptedTransport manager = new ScriptedTransport("m1", Status.UNIMPLEMENTED, read(1),
-                Status.FAILED_PRECONDITION, read(1), UPDATED, Status.UNIMPLEMENTED, read(2), UPDATED);
-
-        client(manager).updateImage("web", "web:2");
-        client(manager).scale("web", 4);
-
-        assertThat(updates(manager)).containsExactly("1 true IMAGE_CHOICE_LOOK_UP", "1 true IMAGE_CHOICE_UNSPECIFIED",
-                "2 true IMAGE_CHOICE_KEEP");
     }
 
     @Test

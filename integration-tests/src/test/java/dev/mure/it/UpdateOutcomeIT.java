@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.client.MureClient;
 import dev.mure.client.RolloutEnd;
 import dev.mure.client.outcome.SlotCounts;
-import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.PrivateRegistry;
 import dev.mure.it.services.PacedLoad;
@@ -15,7 +14,6 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.Distribution;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.Network;
@@ -57,8 +55,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 @Tag("clients")
 class UpdateOutcomeIT {
-
-    private static final String RELEASE_WITHOUT_OUTCOMES = "6d00719df517";
 
     private static final String PAGE = "reference/details/api-details.md";
     private static final Duration TIMEOUT = ExternalProject.TIMEOUT;
@@ -105,7 +101,6 @@ class UpdateOutcomeIT {
 
     private final TestDirectory home = TestDirectory.create();
     private ClusterHarness cluster = SHARED.get();
-    private List<Client> clients = List.of(Client.values());
     private String imagePrefix = "";
     private ExternalProject project;
 
@@ -154,18 +149,6 @@ class UpdateOutcomeIT {
         }
     }
 
-    @Test
-    void theCliAndTheJavaClientFallBackWithAnOlderRelease() throws Exception {
-        try (ClusterHarness previous = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(),
-                new Network.Loopback(), PreviousVersion.distribution(RELEASE_WITHOUT_OUTCOMES))) {
-            cluster = previous;
-            clients = List.of(Client.CLI, Client.JAVA);
-            for (Scenario scenario : List.of(Scenario.REPEATED_CALL, Scenario.FAILED_JOB, Scenario.SCALING)) {
-                run(scenario);
-            }
-        }
-    }
-
     private void run(Scenario scenario) throws Exception {
         cluster.reset();
         cluster.images().add("migrate:1", "exit 0");
@@ -201,12 +184,12 @@ class UpdateOutcomeIT {
         cluster.cli()
                 .type("cd " + project.directory() + " && " + ExternalProject.codeBlock("clients.md", "certificate"))
                 .succeeded();
-        for (Client client : clients) {
+        for (Client client : Client.values()) {
             CreateServiceRequest.Builder request = CreateServiceRequest.newBuilder().setSpec(spec(scenario, client));
             options.accept(request);
             cluster.control().control().createService(request.build());
         }
-        for (Client client : clients) {
+        for (Client client : Client.values()) {
             cluster.control().followService(client.service(), TIMEOUT,
                     progress -> SlotCounts.convergedCount(progress) == SlotCounts.slotCount(progress));
         }
@@ -245,7 +228,7 @@ class UpdateOutcomeIT {
         ManagerNode leader = cluster.awaitLeader();
         List<ManagerNode> managers = Stream.concat(Stream.of(leader), cluster.managers().stream()).distinct().toList();
         List<String> addresses = managers.stream().map(ManagerNode::address).toList();
-        MureCli mure = cluster.cli(Distribution.ofThisBuild())
+        MureCli mure = cluster.cli()
                 .with("MURE_HOST", managers.stream().map(ManagerNode::host).collect(Collectors.joining(",")));
         boolean scales = scenario == Scenario.SCALING;
         String image = imagePrefix + scenario.newImage;
@@ -257,11 +240,11 @@ class UpdateOutcomeIT {
             Future<RolloutEnd> java = executor.submit(() -> library.awaitRollout(
                     scales ? library.scale("java", SCALED_REPLICAS) : library.updateImage("java", image), TIMEOUT,
                     _ -> {}));
-            Process python = clients.contains(Client.PYTHON) ? startPython(addresses, scales, image) : null;
+            Process python = startPython(addresses, scales, image);
             if (scenario == Scenario.KILLED_LEADER) {
                 awaitEach("the update has started", service -> cluster.control().service(service).hasRollout());
                 leader.process().kill();
-                clients.forEach(client -> mure.run("rollout", "set", "--delay", "0s", client.service()).succeeded());
+                Stream.of(Client.values()).forEach(client -> mure.run("rollout", "set", "--delay", "0s", client.service()).succeeded());
             }
 
             boolean succeeds = scenario.result == Result.SUCCEEDED;
@@ -271,10 +254,8 @@ class UpdateOutcomeIT {
             CliResult command = cli.await(TIMEOUT);
             assertThat(command.exitCode()).as(command.toString()).isEqualTo(scenario.exitCode);
             assertThat(command.out() + command.err()).containsPattern(succeeds ? "converged" : scenario.reason);
-            if (python != null) {
-                assertThat(project.awaitExit(python)).as(project.output()).isEqualTo(succeeds ? 0 : 1);
-                assertThat(project.output().lines().toList().getLast()).containsPattern(scenario.reason);
-            }
+            assertThat(project.awaitExit(python)).as(project.output()).isEqualTo(succeeds ? 0 : 1);
+            assertThat(project.output().lines().toList().getLast()).containsPattern(scenario.reason);
         }
     }
 
@@ -297,11 +278,11 @@ class UpdateOutcomeIT {
     }
 
     private void awaitEach(String condition, Predicate<String> holdsForService) {
-        await(condition).atMost(TIMEOUT).until(() -> clients.stream().map(Client::service).allMatch(holdsForService));
+        await(condition).atMost(TIMEOUT).until(() -> Stream.of(Client.values()).map(Client::service).allMatch(holdsForService));
     }
 
     private void assertRunning(int revision, int tasks) {
-        for (Client client : clients) {
+        for (Client client : Client.values()) {
             assertThat(new ObservedService(cluster, client.service()).runningTasks(revision)).as(client.service())
                     .hasSize(tasks);
         }

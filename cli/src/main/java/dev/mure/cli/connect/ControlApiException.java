@@ -32,18 +32,23 @@ public final class ControlApiException extends CommandException {
     }
 
     public ControlApiException(RpcException error) {
-        this(error.code(), error.getMessage(), error.details());
+        this(error.code(), describe(error), error.details());
+    }
+
+    private static String describe(RpcException error) {
+        return error.code() == Code.UNIMPLEMENTED && error.isFromManager()
+                ? "the manager does not support this request (" + error.getMessage() + "): upgrade the managers"
+                : error.getMessage();
     }
 
     public Code code() {
         return code;
     }
 
-    /** Returns the parts of a refusal; empty if it has none, or the manager is older. */
+    /** Returns the parts of a refusal; empty if it has none. */
     public Optional<Denial> denial() {
         for (RpcException.Detail detail : details) {
-            // An older manager that forwards the error drops the value.
-            if (detail.type().equals("mure.v1.Denial") && !detail.value().isEmpty()) {
+            if (detail.type().equals("mure.v1.Denial")) {
                 try {
                     return Optional.of(Denial.parseFrom(Base64.getDecoder().decode(detail.value())));
                 } catch (InvalidProtocolBufferException | IllegalArgumentException e) {

@@ -7,7 +7,6 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ProgressSnapshot.Verification;
 import dev.mure.client.outcome.CurrentRollout;
 import dev.mure.client.outcome.OutcomeRule;
-import dev.mure.client.outcome.OutcomeTracker;
 import dev.mure.client.outcome.SlotCounts;
 import dev.mure.features.ProtoTime;
 import dev.mure.spec.ScheduleText;
@@ -35,10 +34,10 @@ public final class Convergence {
 
     private final String name;
     private final UpdateGoal.Kind goal;
-    private final OutcomeTracker tracker;
 
     private @Nullable ServiceProgress latest;
     private long latestNanos;
+    private UpdateOutcome outcome = UpdateOutcome.getDefaultInstance();
     private boolean allRunning;
     private boolean failureDetected;
     /** Reason for the rollback, as reported when the rollback started. */
@@ -54,14 +53,14 @@ public final class Convergence {
     public Convergence(String name, UpdateGoal goal) {
         this.name = name;
         this.goal = goal.getKind();
-        this.tracker = new OutcomeTracker(goal);
     }
 
     /** Records a progress update from a manager. */
     public void observe(ServiceProgress progress, long nowNanos) {
         latest = progress;
         latestNanos = nowNanos;
-        sawUpdate = tracker.observe(progress, nowNanos).getGoal().getObserved().getUpdate();
+        outcome = progress.getService().getOutcome();
+        sawUpdate = outcome.getGoal().getObserved().getUpdate();
         boolean allConverged = SlotCounts.convergedCount(progress) == SlotCounts.slotCount(progress);
         if (allConverged && !allRunning) {
             failureDetected = false;
@@ -96,11 +95,10 @@ public final class Convergence {
     }
 
     /** Returns the outcome so far, which determines whether the command can exit. */
-    public ConvergenceResult evaluate(long nowNanos) {
+    public ConvergenceResult evaluate() {
         if (latest == null) {
             return new ConvergenceResult.Pending();
         }
-        UpdateOutcome outcome = tracker.outcome(nowNanos);
         ExitCode exitCode = switch (outcome.getResult()) {
             case PENDING, SUCCEEDED -> ExitCode.OK;
             case PAUSED -> ExitCode.PAUSED;
@@ -168,8 +166,7 @@ public final class Convergence {
     }
 
     /** Returns the warning about an update that succeeded although tasks failed; empty otherwise. */
-    public Optional<String> degradedWarning(long nowNanos) {
-        UpdateOutcome outcome = tracker.outcome(nowNanos);
+    public Optional<String> degradedWarning() {
         return outcome.getDegraded()
                 ? Optional.of(outcome.getReason() + ": see 'mure explain " + serviceName() + "'")
                 : Optional.empty();
@@ -220,7 +217,7 @@ public final class Convergence {
                 slots > MAX_SLOT_LINES
                         ? List.of(SlotPhases.summary(latest))
                         : waits.phases(latest, clockMillis, nowNanos),
-                evaluate(nowNanos) instanceof ConvergenceResult.Pending ? crashOutput : List.of(),
+                evaluate() instanceof ConvergenceResult.Pending ? crashOutput : List.of(),
                 showWaits ? waits.listed(latest, clockMillis, nowNanos) : List.of(),
                 inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
                 verification);
@@ -265,11 +262,10 @@ public final class Convergence {
     }
 
     private Verification verification(ServiceProgress progress, long nowNanos) {
-        UpdateOutcome outcome = tracker.outcome(nowNanos);
         if (outcome.getDegraded() || outcome.getResult() == UpdateOutcome.Result.NOT_SERVING) {
             return new ProgressSnapshot.NotStarted();
         }
-        ConvergenceResult result = evaluate(nowNanos);
+        ConvergenceResult result = evaluate();
         RolloutState state = CurrentRollout.state(progress.getService());
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && isFollowingRollback(progress.getService())
                 && !(result instanceof ConvergenceResult.Pending)) {
@@ -290,9 +286,10 @@ public final class Convergence {
         if (CurrentRollout.isInProgress(progress.getService()) && remainingMonitorMillis <= 0) {
             return new ProgressSnapshot.NotStarted();
         }
-        long remaining = CurrentRollout.isInProgress(progress.getService())
-                ? remainingMonitorMillis * 1_000_000 - (nowNanos - latestNanos)
-                : tracker.remainingMillis(nowNanos) * 1_000_000;
+        long remainingMillis = CurrentRollout.isInProgress(progress.getService())
+                ? remainingMonitorMillis
+                : outcome.getDueClockMillis() - progress.getClockMillis();
+        long remaining = remainingMillis * 1_000_000 - (nowNanos - latestNanos);
         return new ProgressSnapshot.Waiting(Math.max(1, (remaining + 999_999_999) / 1_000_000_000));
     }
 

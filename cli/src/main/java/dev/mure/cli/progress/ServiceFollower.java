@@ -36,15 +36,14 @@ public final class ServiceFollower {
                         throw new CommandException(ExitCode.FAILURE, "the service was removed");
                 case ProgressSource.Failed(var failure) -> throw failure;
                 case ProgressSource.TimedOut() -> {
-                    // No update, but timers and countdowns still advance.
+                    // No update, but countdowns still advance.
                 }
             }
-            long now = time.nanoTime();
-            ProgressSnapshot snapshot = convergence.snapshot(now);
+            ProgressSnapshot snapshot = convergence.snapshot(time.nanoTime());
             if (snapshot != null) {
                 display.show(snapshot);
             }
-            switch (convergence.evaluate(now)) {
+            switch (convergence.evaluate()) {
                 case ConvergenceResult.Pending() -> {
                     // Keep polling.
                 }

@@ -112,9 +112,7 @@ public final class ServiceWatchSource implements ProgressSource {
                 if (OutcomeRule.isFinal(outcome)) {
                     return new Changed(progress);
                 }
-                if (outcome.hasGoal()) {
-                    goal = outcome.getGoal();
-                }
+                goal = outcome.getGoal();
                 events.put(new Changed(progress));
             }
         } catch (ControlApiException e) {

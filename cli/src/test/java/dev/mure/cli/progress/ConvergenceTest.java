@@ -37,9 +37,9 @@ import org.junit.jupiter.api.Test;
 class ConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final Convergence convergence = new Convergence("redis", UpdateGoals.stable());
+    private final WatchedConvergence convergence = new WatchedConvergence("redis", UpdateGoals.stable());
 
-    private static ProgressSnapshot snapshot(Convergence convergence, long nanos) {
+    private static ProgressSnapshot snapshot(WatchedConvergence convergence, long nanos) {
         return requireNonNull(convergence.snapshot(nanos));
     }
 
@@ -82,12 +82,12 @@ class ConvergenceTest {
         ServiceProgress.Builder progress = progress(2,
                 Rollout.newBuilder().setToRevision(2).setState(RolloutState.ROLLOUT_STATE_COMPLETED).build(),
                 SampleViews.running(1, 2)).toBuilder();
-        Convergence update = new Convergence("redis", UpdateGoals.update(2));
+        WatchedConvergence update = new WatchedConvergence("redis", UpdateGoals.update(2));
         update.observe(progress.build(), 0);
         assertThat(update.lostTime()).isEmpty();
 
         progress.getRolloutBuilder().getLostTimeBuilder().setStopGraceMillis(10_000).setHealthCheckWaitMillis(30_000);
-        Convergence scale = new Convergence("redis", UpdateGoals.stable());
+        WatchedConvergence scale = new WatchedConvergence("redis", UpdateGoals.stable());
         update.observe(progress.build(), 0);
         scale.observe(progress.build(), 0);
 
@@ -113,7 +113,7 @@ class ConvergenceTest {
                 Rollout.newBuilder().setToRevision(2).setState(RolloutState.ROLLOUT_STATE_COMPLETED).build(),
                 SampleViews.running(1, 2)).toBuilder();
         progress.getRolloutBuilder().setFailedRequests("revision 2 failed 9 of 9 requests");
-        Convergence update = new Convergence("redis", UpdateGoals.update(2));
+        WatchedConvergence update = new WatchedConvergence("redis", UpdateGoals.update(2));
 
         update.observe(progress.build(), 0);
 
@@ -171,7 +171,7 @@ class ConvergenceTest {
 
     @Test
     void followsAForcedRunToItsOwnResult() {
-        Convergence forced = new Convergence("redis", UpdateGoals.run(4));
+        WatchedConvergence forced = new WatchedConvergence("redis", UpdateGoals.run(4));
         ServiceProgress.Builder job = jobOfTwo(SampleViews.running(1, 1)).toBuilder();
         ScheduleStatus.Builder status = job.getServiceBuilder().getScheduleStatusBuilder();
         ScheduledRun.Builder run = status.addRunsBuilder().setNumber(4).setState(ScheduledRun.State.RUNNING);

@@ -33,7 +33,7 @@ class PipedProgressTest {
     private final PrintStream out = new PrintStream(bytes, false, UTF_8);
     private final FakeTime time = new FakeTime();
     private final LineDisplay display = new LineDisplay(out, time);
-    private final Convergence convergence = new Convergence("redis", UpdateGoals.stable());
+    private final WatchedConvergence convergence = new WatchedConvergence("redis", UpdateGoals.stable());
 
     private List<String> show(ServiceProgress progress) {
         convergence.observe(progress, time.nanoTime());

@@ -32,9 +32,9 @@ class RolloutConvergenceTest {
     private static final String RESUME_HINT =
             "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
 
-    private final Convergence convergence = new Convergence("redis", UpdateGoals.update(0));
+    private final WatchedConvergence convergence = new WatchedConvergence("redis", UpdateGoals.update(0));
 
-    private static ProgressSnapshot snapshot(Convergence convergence, long nanos) {
+    private static ProgressSnapshot snapshot(WatchedConvergence convergence, long nanos) {
         return requireNonNull(convergence.snapshot(nanos));
     }
 
@@ -217,7 +217,7 @@ class RolloutConvergenceTest {
     }
 
     private static ConvergenceResult evaluate(UpdateGoal goal, int currentRevision, Rollout.Builder rollout) {
-        Convergence convergence = new Convergence("web", goal);
+        WatchedConvergence convergence = new WatchedConvergence("web", goal);
         convergence.observe(progress(currentRevision, rollout.setToRevision(currentRevision).build()), 0);
         return convergence.evaluate(0);
     }
@@ -312,7 +312,7 @@ class RolloutConvergenceTest {
 
     @Test
     void detectsThatAWatchedUpdateWasRolledBack() {
-        Convergence watch = new Convergence("redis", UpdateGoals.latestRollout());
+        WatchedConvergence watch = new WatchedConvergence("redis", UpdateGoals.latestRollout());
         watch.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
         Rollout.Builder rollback =
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback")

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.ManagerWatch;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.RolloutState;
@@ -23,11 +24,13 @@ class ServiceFollowerTest {
     private final FakeTime time = new FakeTime();
     private final List<ProgressSnapshot> shown = new ArrayList<>();
 
-    /** Returns the given events in order, and afterwards only advances the clock. */
+    /** Returns the given events in order, and afterwards advances the clock until the outcome is due. */
     private final class ScriptedSource implements ProgressSource {
+        private final ManagerWatch watch;
         private final Queue<Event> events;
 
-        ScriptedSource(Event... events) {
+        ScriptedSource(UpdateGoal goal, Event... events) {
+            this.watch = new ManagerWatch(goal);
             this.events = new ArrayDeque<>(Arrays.asList(events));
         }
 
@@ -36,9 +39,9 @@ class ServiceFollowerTest {
             Event event = events.poll();
             if (event == null) {
                 time.sleep(timeout);
-                return new TimedOut();
+                return watch.onTimePassed(time.nanoTime()).<Event>map(Changed::new).orElse(new TimedOut());
             }
-            return event;
+            return event instanceof Changed(var state) ? new Changed(watch.onChange(state, time.nanoTime())) : event;
         }
 
         @Override
@@ -46,7 +49,7 @@ class ServiceFollowerTest {
     }
 
     private void follow(UpdateGoal goal, ProgressSource.Event... events) {
-        new ServiceFollower(new ScriptedSource(events), new Convergence("redis", goal), shown::add, time).follow();
+        new ServiceFollower(new ScriptedSource(goal, events), new Convergence("redis", goal), shown::add, time).follow();
     }
 
     @Test

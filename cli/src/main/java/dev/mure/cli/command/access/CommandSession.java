@@ -22,8 +22,6 @@ import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -34,15 +32,11 @@ final class CommandSession {
      * This many large chunks fit into an agent's large window.
      */
     private static final int MAX_UNACKNOWLEDGED_CHUNKS = 16;
-    /** An older agent sends nothing until the command has output. */
-    private static final int FIRST_RESPONSE_SECONDS = 3;
 
     private final Invocation invocation;
     private final TaskCommand.Builder command;
     private final Function<TaskInput, Message> inputRequest;
     private final InputWindow inputWindow = new InputWindow(MAX_UNACKNOWLEDGED_CHUNKS);
-    /** True if the first response is empty, by which the agent announces acknowledgements. */
-    private final CompletableFuture<Boolean> acknowledges = new CompletableFuture<>();
     private volatile int chunkBytes = ChunkSize.SMALL_BYTES;
 
     /** @param inputRequest wraps input in the call's request type */
@@ -109,8 +103,8 @@ final class CommandSession {
                 startInput(stream);
             }
             TaskOutput output = stream.next();
+            // An empty first response announces the start, and acknowledges no input.
             boolean announced = output != null && output.getKindCase() == TaskOutput.KindCase.KIND_NOT_SET;
-            acknowledges.complete(announced);
             if (oneOff) {
                 if (terminal != null) {
                     terminal.setSignalKeys(false);
@@ -162,10 +156,7 @@ final class CommandSession {
         ChunkReader chunks = new ChunkReader(in);
         try {
             for (ByteBuffer chunk = chunks.read(chunkBytes); chunk.hasRemaining(); chunk = chunks.read(chunkBytes)) {
-                if (!inputWindow.isFull()
-                        || acknowledges.completeOnTimeout(false, FIRST_RESPONSE_SECONDS, TimeUnit.SECONDS).join()) {
-                    inputWindow.add(chunk.remaining());
-                }
+                inputWindow.add(chunk.remaining());
                 send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk)).build());
             }
         } catch (IOException | InterruptedException e) {

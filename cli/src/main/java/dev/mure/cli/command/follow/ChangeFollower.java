@@ -47,7 +47,7 @@ public final class ChangeFollower {
             try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index, goal)) {
                 Convergence convergence = new Convergence(name, goal);
                 new ServiceFollower(source, convergence, display, environment.time()).follow();
-                invocation.warn(convergence.degradedWarning(environment.time().nanoTime()).stream().toList());
+                invocation.warn(convergence.degradedWarning().stream().toList());
                 invocation.warn(convergence.warnings());
                 invocation.warn(convergence.lostTime().stream().toList());
                 return ExitCode.OK;

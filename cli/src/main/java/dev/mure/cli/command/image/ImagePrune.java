@@ -7,7 +7,6 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.connect.ControlApiException;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.DockerText;
@@ -69,9 +68,6 @@ final class ImagePrune implements Command {
                 .map(text -> Flags.duration("--filter until", text)).toList();
         List<ImageView> images = invocation.client()
                 .call(ListImagesRequest.getDefaultInstance(), ListImagesResponse.getDefaultInstance()).getImagesList();
-        if (images.stream().anyMatch(view -> view.getUsage() == Usage.USAGE_UNSPECIFIED)) {
-            throw new CommandException(ExitCode.FAILURE, "pruning images needs a newer version on the managers");
-        }
         Instant now = invocation.environment().time().now();
         return images.stream().filter(view -> !view.getImage().getSuperseded()).filter(view -> {
             Duration age = DockerText.since(view.getImage().getMeta().getCreatedAt(), now);

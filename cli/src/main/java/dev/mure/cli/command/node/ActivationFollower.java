@@ -8,7 +8,6 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.progress.Wait;
 import dev.mure.cli.progress.WaitProgress;
-import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.GetNodeReadinessRequest;
 import dev.mure.v1.GetNodeReadinessResponse;
@@ -109,15 +108,7 @@ final class ActivationFollower {
     }
 
     private List<Awaited> poll(GetNodeReadinessRequest request) {
-        try {
-            return invocation.client().call(request, GetNodeReadinessResponse.getDefaultInstance()).getAwaitedList();
-        } catch (ControlApiException e) {
-            if (e.code() == Code.UNIMPLEMENTED) {
-                throw new CommandException(ExitCode.FAILURE,
-                        "node " + name + " is active, but waiting for it needs a newer version of the manager");
-            }
-            throw e;
-        }
+        return invocation.client().call(request, GetNodeReadinessResponse.getDefaultInstance()).getAwaitedList();
     }
 
     private static void requireOutage(CommandException failure) {

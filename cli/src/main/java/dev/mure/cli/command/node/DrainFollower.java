@@ -2,12 +2,10 @@ package dev.mure.cli.command.node;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.Wait;
 import dev.mure.cli.progress.WaitProgress;
-import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ExplainRequest;
 import dev.mure.v1.ExplainResponse;
@@ -152,18 +150,8 @@ final class DrainFollower {
     }
 
     private List<Explanation> explain() {
-        try {
-            return invocation.client()
-                    .poll(ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build(),
-                            ExplainResponse.getDefaultInstance())
-                    .getExplanationsList();
-        } catch (ControlApiException e) {
-            if (e.code() == Code.UNIMPLEMENTED) {
-                // The manager runs an older version.
-                return List.of();
-            }
-            throw e;
-        }
+        ExplainRequest request = ExplainRequest.newBuilder().addSubjects(id).setSkipMeasuring(true).build();
+        return invocation.client().poll(request, ExplainResponse.getDefaultInstance()).getExplanationsList();
     }
 
     private void show(String progress, List<Wait> reasons) {

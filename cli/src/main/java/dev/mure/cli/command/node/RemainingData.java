@@ -56,7 +56,7 @@ final class RemainingData {
                     MoveBackupsRequest.newBuilder().setRequest(invocation.newRequestId(0)).setNode(node).build(),
                     MoveBackupsResponse.getDefaultInstance()).getWarningsList());
         } catch (ControlApiException e) {
-            if (e.code() != Code.UNIMPLEMENTED && e.code() != Code.FAILED_PRECONDITION) {
+            if (e.code() != Code.FAILED_PRECONDITION) {
                 throw e;
             }
             invocation.warn(List.of("cannot move backups off " + node + ": " + e.getMessage()));
@@ -96,19 +96,10 @@ final class RemainingData {
     }
 
     private List<SoleCopy> list() {
-        try {
-            ListSoleCopiesResponse response = invocation.client().poll(
-                    ListSoleCopiesRequest.newBuilder().setNode(node).build(),
-                    ListSoleCopiesResponse.getDefaultInstance());
-            warnOnce(response.getWarningsList());
-            return response.getCopiesList();
-        } catch (ControlApiException e) {
-            if (e.code() != Code.UNIMPLEMENTED) {
-                throw e;
-            }
-            invocation.warn(List.of("the manager is too old to tell what exists only on " + node));
-            return List.of();
-        }
+        ListSoleCopiesResponse response = invocation.client().poll(
+                ListSoleCopiesRequest.newBuilder().setNode(node).build(), ListSoleCopiesResponse.getDefaultInstance());
+        warnOnce(response.getWarningsList());
+        return response.getCopiesList();
     }
 
     private void warnOnce(List<String> warnings) {

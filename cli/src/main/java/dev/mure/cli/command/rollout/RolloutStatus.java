@@ -5,10 +5,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.format.Table;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.client.transport.Code;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetTrafficRequest;
@@ -53,22 +51,11 @@ final class RolloutStatus implements Command {
         invocation.out().append(new PrettyRollout(latest.view(), latest.clockMillis(), revisions, tasks)
                 .print(invocation.environment().time().now()));
         if (!invocation.usesDeployCertificate()) {
-            invocation.out().append(TrafficTable.print(traffic(invocation, id)));
+            GetTrafficResponse traffic = invocation.client()
+                    .call(GetTrafficRequest.newBuilder().setService(id).build(), GetTrafficResponse.getDefaultInstance());
+            invocation.out().append(TrafficTable.print(traffic));
         }
         return ExitCode.OK;
-    }
-
-    private static GetTrafficResponse traffic(Invocation invocation, String serviceId) {
-        try {
-            return invocation.client().call(GetTrafficRequest.newBuilder().setService(serviceId).build(),
-                    GetTrafficResponse.getDefaultInstance());
-        } catch (ControlApiException e) {
-            if (e.code() == Code.UNIMPLEMENTED) {
-                // The manager runs an older version.
-                return GetTrafficResponse.getDefaultInstance();
-            }
-            throw e;
-        }
     }
 
     /** Formats the requests, errors and latency of a service's revisions. */

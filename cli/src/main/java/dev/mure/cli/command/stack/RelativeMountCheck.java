@@ -1,8 +1,6 @@
 package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlApiException;
-import dev.mure.client.transport.Code;
 import dev.mure.compose.ComposeProject;
 import dev.mure.compose.RelativeMount;
 import dev.mure.spec.SpecLimits;
@@ -41,20 +39,11 @@ final class RelativeMountCheck {
         }
     }
 
-    /** Returns no results if the manager is too old for the request. */
     private static List<HostPathResult> query(Invocation invocation, List<RelativeMount> mounts) {
         CheckHostPathsRequest.Builder request = CheckHostPathsRequest.newBuilder();
         mounts.stream().limit(SpecLimits.ELEMENTS).forEach(mount -> request.addChecksBuilder()
                 .setPath(mount.source().toString()).addAllConstraints(mount.constraints()));
-        try {
-            return invocation.client().call(request.build(), CheckHostPathsResponse.getDefaultInstance())
-                    .getResultsList();
-        } catch (ControlApiException e) {
-            if (e.code() == Code.UNIMPLEMENTED) {
-                return List.of();
-            }
-            throw e;
-        }
+        return invocation.client().call(request.build(), CheckHostPathsResponse.getDefaultInstance()).getResultsList();
     }
 
     private static String describe(HostPathResult result) {

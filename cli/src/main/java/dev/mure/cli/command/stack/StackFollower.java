@@ -71,7 +71,7 @@ public final class StackFollower {
         try {
             return Optional.of(poll()).filter(stack -> stack.getRolloutIndex() > 0);
         } catch (ControlApiException e) {
-            if (e.code() == Code.NOT_FOUND || e.code() == Code.UNIMPLEMENTED) {
+            if (e.code() == Code.NOT_FOUND) {
                 return Optional.empty();
             }
             throw e;

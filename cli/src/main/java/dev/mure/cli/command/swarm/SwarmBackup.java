@@ -15,7 +15,6 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
@@ -94,11 +93,8 @@ final class SwarmBackup implements Command {
                     RecordClusterBackupRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),
                     RecordClusterBackupResponse.getDefaultInstance());
         } catch (CommandException e) {
-            boolean isOlderManager = e instanceof ControlApiException error && error.code() == Code.UNIMPLEMENTED;
-            if (!isOlderManager) {
-                invocation.err().append("mure: the backup is complete, but the metrics may not show its time: "
-                        + e.getMessage() + "\n");
-            }
+            invocation.err()
+                    .append("mure: the backup is complete, but the metrics may not show its time: " + e.getMessage() + "\n");
         }
     }
 

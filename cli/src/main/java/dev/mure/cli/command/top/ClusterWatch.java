@@ -6,9 +6,7 @@ import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.MessageStream;
 import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.process.CommandException;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.ClusterSnapshot;
-import dev.mure.client.transport.Code;
 import dev.mure.client.transport.FailureKind;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RpcException;
@@ -48,12 +46,7 @@ final class ClusterWatch implements AutoCloseable {
             try {
                 return read();
             } catch (IOException e) {
-                // A version that is too old will not change within the timeout.
-                boolean tooOld = e.getCause() instanceof CommandException;
-                if (!retries.shouldRetry(tooOld ? FailureKind.OUT_OF_SERVICE : FailureKind.of(e))) {
-                    if (e.getCause() instanceof CommandException failure) {
-                        throw failure;
-                    }
+                if (!retries.shouldRetry(FailureKind.of(e))) {
                     throw e instanceof RpcException error
                             ? new ControlApiException(error)
                             : client.unreachable(String.valueOf(e.getMessage()));
@@ -81,16 +74,9 @@ final class ClusterWatch implements AutoCloseable {
     private ClusterSnapshot read() throws IOException {
         try {
             return readUpdates();
-        } catch (IOException e) {
+        } catch (IOException | ControlApiException e) {
             close();
             throw e;
-        } catch (ControlApiException e) {
-            close();
-            if (e.code() != Code.UNIMPLEMENTED) {
-                throw e;
-            }
-            throw new IOException(e.getMessage(), new CommandException(ExitCode.FAILURE,
-                    "top: requires a newer manager version; use 'mure service ls' and 'mure explain' instead"));
         }
     }
 

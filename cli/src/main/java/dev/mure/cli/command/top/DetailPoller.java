@@ -58,10 +58,7 @@ final class DetailPoller implements AutoCloseable {
         this.onUpdate = onUpdate;
     }
 
-    /**
-     * Sends one query; empty if it fails. Errors are ignored because the watch already reports unreachable managers,
-     * and older managers do not support every query.
-     */
+    /** Sends one query; empty if it fails. Errors are ignored because the watch already reports unreachable managers. */
     static <R extends Message> Optional<R> tryCall(ControlClient client, Message request, R prototype) {
         try {
             return Optional.of(client.call(request, prototype));

@@ -88,15 +88,6 @@ class ImagePruneTest extends TestWithManager {
         assertThat(manager.bodies("RemoveImage")).hasSize(removals);
     }
 
-    @Test
-    void doesNotClaimThatAnOlderManagerHasNothingToPrune() {
-        manager.respond("ListImages",
-                ListImagesResponse.newBuilder().addImages(image("app:1", Usage.USAGE_UNSPECIFIED, 48)).build());
-
-        assertThat(mure("image", "prune")).isEqualTo(
-                new CliRun(ExitCode.FAILURE, "", "mure: pruning images needs a newer version on the managers\n"));
-    }
-
     @ParameterizedTest
     @CsvSource({"168h, 168", "never, 0"})
     void setsAutomaticPruning(String value, int hours) throws IOException {

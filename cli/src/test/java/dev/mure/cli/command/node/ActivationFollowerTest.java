@@ -77,9 +77,9 @@ class ActivationFollowerTest extends TestWithManager {
     }
 
     @Test
-    void failsWithAnOlderManager() {
+    void advisesAnUpgradeIfTheManagerLacksAMethod() {
         manager.reject("GetNodeReadiness", 501, "unimplemented", "no such method");
         assertThat(activate()).isEqualTo(new CliRun(ExitCode.FAILURE, "h1\n",
-                "mure: node h1 is active, but waiting for it needs a newer version of the manager\n"));
+                "mure: the manager does not support this request (no such method): upgrade the managers\n"));
     }
 }

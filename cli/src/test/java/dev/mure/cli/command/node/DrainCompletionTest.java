@@ -135,11 +135,11 @@ class DrainCompletionTest extends TestWithManager {
     }
 
     @Test
-    void anOlderManagerStillDrains() {
-        manager.reject("MoveBackups", 501, "unimplemented", "unknown method");
-        manager.reject("ListSoleCopies", 501, "unimplemented", "unknown method");
+    void drainsAlthoughTheBackupsCannotMove() {
+        manager.reject("MoveBackups", 400, "failed_precondition", "not now");
+        manager.respond("ListSoleCopies", ListSoleCopiesResponse.getDefaultInstance());
         CliRun run = drain("--move-volumes");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
-        assertThat(run.err()).contains("cannot move backups off h1", "too old to tell what exists only on h1");
+        assertThat(run.err()).contains("cannot move backups off h1: not now");
     }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.Durations;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.ManagerWatch;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
@@ -44,7 +45,6 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.WatchServiceRequest;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -192,6 +192,7 @@ class RolloutTest extends TestWithManager {
                         .setOrder(UpdateConfig.Order.START_FIRST).setInfrastructureFailures(2)
                         .setRetryClockMillis(103_000));
         stubStatus(view.build());
+        manager.respond("GetTraffic", GetTrafficResponse.getDefaultInstance());
 
         assertThat(mure("rollout", "status", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 Service:       redis
@@ -287,7 +288,8 @@ class RolloutTest extends TestWithManager {
 
     @Test
     void reportsThatThereIsNoRollout() {
-        manager.reject("ListRollouts", 404, "not_found", "service redis has no rollout");
+        manager.reject("ListRollouts", 404, "not_found", "service redis has no rollout")
+                .reject("ListStacks", 404, "not_found", "stack redis not found");
 
         assertThat(mure("rollout", "status", "redis"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis has no rollout\n"));
@@ -298,7 +300,7 @@ class RolloutTest extends TestWithManager {
     void watchesARolloutUntilItCompletes() throws InvalidProtocolBufferException {
         stubStatus(view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
         manager.respond("WatchService", StubHttpManager.openStream(
-                List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, 2),
+                ManagerWatch.messages(UpdateGoals.latestRollout(), progress(RolloutState.ROLLOUT_STATE_UPDATING, 2),
                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, 3))));
 
         assertThat(mure("rollout", "watch", "redis")).isEqualTo(new CliRun(ExitCode.OK, """

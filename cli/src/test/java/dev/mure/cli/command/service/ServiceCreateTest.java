@@ -6,6 +6,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.ManagerWatch;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
@@ -359,7 +360,7 @@ class ServiceCreateTest extends TestWithManager {
         ServiceProgress running =
                 started.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
                         .addTasks(SampleViews.running(3, 1)).build();
-        manager.respond("WatchService", StubHttpManager.openStream(List.of(started, running)));
+        manager.respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.stable(), started, running)));
 
         CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",
                 "redis", "redis:3.0.6");
@@ -483,7 +484,7 @@ class ServiceCreateTest extends TestWithManager {
                 .build();
         try (StubHttpManager slow = StubHttpManager.onTcp()) {
             slow.respond("CreateService", CreateServiceResponse.newBuilder().setId("id").build())
-                    .respond("WatchService", StubHttpManager.openStream(List.of(shortDeadline)));
+                    .respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.stable(), shortDeadline, shortDeadline)));
 
             CliRun run = CliRun.of(Map.of("MURE_HOST", slow.address()), TimeSource.SYSTEM, "service", "create", "img");
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.ManagerWatch;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
@@ -22,7 +24,6 @@ import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskSpec;
 import java.io.IOException;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ServiceHistoryTest extends TestWithManager {
@@ -80,7 +81,7 @@ class ServiceHistoryTest extends TestWithManager {
     private CliRun rollBack(ServiceProgress... progress) {
         manager.respond("RollbackService",
                 RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build())
-                .respond("WatchService", StubHttpManager.openStream(List.of(progress)));
+                .respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.rollback(1), progress)));
         return mure("service", "rollback", "--to", "1", "redis");
     }
 

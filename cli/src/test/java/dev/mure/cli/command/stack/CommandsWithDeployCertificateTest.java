@@ -23,6 +23,7 @@ import dev.mure.v1.StackView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,7 +116,7 @@ class CommandsWithDeployCertificateTest {
 
     @Test
     void aRefusedRelativeMountIsExplained() throws IOException {
-        manager.reject("DeployStack", 403, "permission_denied", "service shop_web: task.container.mounts: denied");
+        refuse("DeployStack", "service shop_web: ", "task.container.mounts");
 
         assertThat(deploy("./site:/site").err()).contains("a relative path changes with the project's directory");
         assertThat(deploy("/srv:/site").err()).contains("shop_web: volumes: ").doesNotContain("relative");
@@ -158,8 +159,14 @@ class CommandsWithDeployCertificateTest {
     }
 
     private void refuse(String method) {
-        manager.reject(method, 403, "permission_denied",
-                "mure.v1.Control/" + method + " is not allowed for deployer ci");
+        Denial denial = Denial.newBuilder().setReason(" is not allowed for deployer ci").build();
+        manager.respond(method, StubHttpManager.denied("mure.v1.Control/" + method + denial.getReason(), denial));
+    }
+
+    private void refuse(String method, String subject, String... fields) {
+        Denial denial =
+                Denial.newBuilder().setSubject(subject).addAllFields(List.of(fields)).setReason(": denied").build();
+        manager.respond(method, StubHttpManager.denied(subject + String.join(", ", fields) + ": denied", denial));
     }
 
     @ParameterizedTest
@@ -174,22 +181,23 @@ class CommandsWithDeployCertificateTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "service shop_web: task.resources.limits.memory_bytes, labels|deploy.resources.limits.memory, deploy.labels",
-        "service shop_web: endpoint.ports or task.ports|ports",
-        "service shop_web: replicated.replicas|deploy.replicas",
-        "service shop_web: update.order|deploy.update_config.order",
-        "service shop_web: replicated, global|deploy.mode",
-        "service shop_web: schedule.cron, job_timeout|x-mure.schedule, x-mure.job-timeout",
-        "service shop_web: task.container.mounts, task.future|volumes, task.future",
-        "service update.order: task.container.user|user",
-        "service shop_web: registry_login|--with-registry-auth",
-        "volume data: backup_policy|x-mure.backup-*",
-        "prune|--prune"
+        "service shop_web|task.resources.limits.memory_bytes, labels|deploy.resources.limits.memory, deploy.labels",
+        "service shop_web|endpoint.ports, task.ports|ports",
+        "service shop_web|replicated.replicas|deploy.replicas",
+        "service shop_web|update.order|deploy.update_config.order",
+        "service shop_web|replicated, global|deploy.mode",
+        "service shop_web|schedule.cron, job_timeout|x-mure.schedule, x-mure.job-timeout",
+        "service shop_web|task.container.mounts, task.future|volumes, task.future",
+        "service update.order|task.container.user|user",
+        "service shop_web|registry_login|--with-registry-auth",
+        "volume data|backup_policy|x-mure.backup-*",
+        "''|prune|--prune"
     })
-    void aRefusalNamesComposeKeys(String fields, String keys) throws IOException {
-        manager.reject("DeployStack", 403, "permission_denied", fields + ": denied");
-        manager.reject("RollBackStack", 403, "permission_denied", fields + ": denied");
-        String expected = fields.replaceFirst("[^:]*$", "") + " " + keys + ": denied\n";
+    void aRefusalNamesComposeKeys(String subject, String fields, String keys) throws IOException {
+        String prefix = subject.isEmpty() ? "" : subject + ": ";
+        refuse("DeployStack", prefix, fields.split(", "));
+        refuse("RollBackStack", prefix, fields.split(", "));
+        String expected = " " + prefix + keys + ": denied\n";
 
         assertThat(deploy("/srv:/site").err()).endsWith(expected);
         assertThat(mure("stack", "rollback", "shop").err()).endsWith(expected);

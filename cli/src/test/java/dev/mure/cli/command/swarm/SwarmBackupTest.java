@@ -11,6 +11,7 @@ import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
+import dev.mure.v1.RecordClusterBackupResponse;
 import dev.mure.v1.RecordRefusedBackupResponse;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +34,7 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void savesTheWholeStreamInPlaintextOnRequest() throws IOException {
+        manager.respond("RecordClusterBackup", RecordClusterBackupResponse.getDefaultInstance());
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the "), chunk("state")), "{}"));
         Path file = directory.resolve("b");
         CliRun run = mure("swarm", "backup", "--plaintext", file.toString());
@@ -44,6 +46,7 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void encryptsWithThePassphraseFromAFile() throws IOException {
+        manager.respond("RecordClusterBackup", RecordClusterBackupResponse.getDefaultInstance());
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the state")), "{}"));
         Path passphraseFile = Files.writeString(directory.resolve("p"), "correct horse\n");
         Path file = directory.resolve("b");

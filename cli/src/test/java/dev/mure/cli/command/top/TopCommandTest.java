@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetClusterResponse;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,8 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code mure top} without a real terminal; {@code TopIT} uses one. */
 class TopCommandTest extends TestWithManager {
-
-    private static final String UNIMPLEMENTED_ERROR = "{\"error\":{\"code\":\"unimplemented\"}}";
 
     @BeforeEach
     void stubGetCluster() {
@@ -55,26 +51,10 @@ class TopCommandTest extends TestWithManager {
     }
 
     @Test
-    void skipsAnOlderManagerAndWorksWithoutUsageData() throws IOException {
-        manager.respond("WatchCluster", StubHttpManager.stream(List.of(), UNIMPLEMENTED_ERROR));
-        try (StubHttpManager newer = StubHttpManager.onUnixSocket(directory.resolve("newer.sock"))) {
-            newer.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE)))
-                    .reject("GetUsage", 501, "unimplemented", "no such method");
+    void worksWithoutUsageData() {
+        manager.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE)))
+                .reject("GetUsage", 500, "internal", "failed");
 
-            CliRun run =
-                    CliRun.of(Map.of("MURE_HOST", manager.address() + ',' + newer.address()), new FakeTime(), "top");
-
-            assertThat(run.out()).contains("on 1 of 2 nodes.\n");
-        }
-    }
-
-    @Test
-    void failsIfAllManagersAreTooOld() {
-        manager.respond("WatchCluster", StubHttpManager.stream(List.of(), UNIMPLEMENTED_ERROR));
-
-        CliRun run = mure("top");
-
-        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
-        assertThat(run.err()).startsWith("mure: top: requires a newer manager version").hasLineCount(1);
+        assertThat(mure("top").out()).contains("on 1 of 2 nodes.\n");
     }
 }

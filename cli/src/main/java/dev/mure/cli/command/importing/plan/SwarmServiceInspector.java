@@ -3,7 +3,6 @@ package dev.mure.cli.command.importing.plan;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
-import dev.mure.features.Feature;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.spec.SpecTemplates;
 import dev.mure.spec.TaskHostnames;
@@ -159,10 +158,6 @@ final class SwarmServiceInspector {
         } else if (hostname.contains(".Node.ID") || hostname.contains(".Service.ID")
                 || (hostname.contains(".Task.Slot") && isRenumbered())) {
             findings.addNote(subject + " expands differently in Mure, so the present names may not resolve");
-        } else if (nodeMapping.mureNodes().stream().filter(NodeMapping::isReady)
-                .anyMatch(node -> !Feature.TASK_HOSTNAMES.isSupportedBy(node.getDescription()))) {
-            findings.addNote(subject + " will not resolve on nodes with an older Mure: if other tasks call it, upgrade"
-                    + " all nodes first");
         }
     }
 

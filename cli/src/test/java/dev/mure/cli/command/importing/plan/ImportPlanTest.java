@@ -148,18 +148,16 @@ class ImportPlanTest {
 
     @ParameterizedTest
     @CsvSource({
-        "etcd{{.Task.Slot}},    overlay, 18, ''",
-        "db-{{.Node.Hostname}}, overlay, 18, ''",
-        "db.example.com,        bridge,  18, ''",
-        "db.example.com,        overlay, 18, will not resolve in Mure",
-        "{{.Task.Name}},        overlay, 18, will not resolve in Mure",
-        "{{.Node.Hostname}},    overlay, 18, will not resolve in Mure",
-        "H{{.Task.Slot}},       overlay, 18, will not resolve in Mure",
-        "db-{{.Node.ID}},       overlay, 18, expands differently",
-        "etcd{{.Task.Slot}},    overlay, 17, upgrade all nodes first"})
-    void warnsOfHostnamesThatStopResolving(String hostname, String network, int level, String warning) {
+        "etcd{{.Task.Slot}},    overlay, ''",
+        "db-{{.Node.Hostname}}, overlay, ''",
+        "db.example.com,        bridge,  ''",
+        "db.example.com,        overlay, will not resolve in Mure",
+        "{{.Task.Name}},        overlay, will not resolve in Mure",
+        "{{.Node.Hostname}},    overlay, will not resolve in Mure",
+        "H{{.Task.Slot}},       overlay, will not resolve in Mure",
+        "db-{{.Node.ID}},       overlay, expands differently"})
+    void warnsOfHostnamesThatStopResolving(String hostname, String network, String warning) {
         fixture.container("Hostname", "'" + hostname + "'").inNetworks(network, network);
-        fixture.mureNodes.forEach(node -> node.getDescriptionBuilder().setFeatureLevel(level));
 
         assertThat(fixture.plan().findings().notes(false)).filteredOn(note -> note.startsWith("db: its hostname"))
                 .hasSize(warning.isEmpty() ? 0 : 1).allMatch(note -> note.contains(warning));

@@ -1,7 +1,7 @@
 // All actions of the web UI, each with its preview, its equivalent command line and its request.
 /** @import * as v1 from 'mure/v1' */
 /** @import { ComponentChildren } from 'preact' */
-import { call, toCallError } from '../cluster/api.js';
+import { call } from '../cluster/api.js';
 import { parseDuration, pluralize } from '../format.js';
 import { html } from '../preact.js';
 import { DrainPlan, RolloutPlan, StackSteps } from './plans.js';
@@ -282,12 +282,7 @@ const rollBackStack = ({ target: stack = '', deployment: toDeployment }) => ({
   button: 'Roll back',
   command: () => ['stack', 'rollback', ...(toDeployment ? ['--to', toDeployment] : []), stack],
   async plan(_, signal) {
-    /** @type {v1.RollBackStackResponseJson} */
-    const plan = await call('PlanStackRollback', { rollback: { stack, toDeployment } }, signal).catch((cause) => {
-      // An older manager has no plan, but can still undo the last deployment.
-      if (toDeployment || toCallError(cause).code !== 'unimplemented') throw cause;
-      return {};
-    });
+    const plan = await call('PlanStackRollback', { rollback: { stack, toDeployment } }, signal);
     const run = asPlanned('RollBackStack', { stack, toDeployment }, plan);
     if (plan.unchanged) return { content: html`<p>Nothing would change.</p>`, disabled: true, run };
     const goal = plan.toDeployment ? `Returns to deployment ${plan.toDeployment}` : 'Rolls back the last deployment';

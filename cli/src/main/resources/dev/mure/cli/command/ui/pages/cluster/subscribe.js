@@ -101,7 +101,7 @@ export function subscribe(method, subscriber) {
   function onError(error) {
     // A manager that finds nothing is not an outage.
     if (error.code === 'not_found') outages.onLive();
-    else outages.onProblem(error.code === 'unimplemented' ? 'the web UI requires a newer manager version' : error.message);
+    else outages.onProblem(error.message);
     subscriber.onError(error);
   }
 

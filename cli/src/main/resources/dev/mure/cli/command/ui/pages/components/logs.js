@@ -56,18 +56,14 @@ function requestOf(selector, period, grep, tail, run) {
 }
 
 /**
- * Returns the request without a field that an older manager has rejected, and a note on what that loses.
+ * Returns the request without its run if an older manager has rejected that, and a note on what that loses.
  * @param {v1.ReadLogsRequestJson} request @param {unknown} error @param {Run} [run]
  */
 function forOlderManager(request, error, run) {
-  if (isUnknownField(error, 'run')) {
-    const range = { ...request.range, since: run?.since, until: run?.until };
-    const trouble = "the manager is older: lines are selected by time, so this run's may be missing, or another run's may be included";
-    return { request: { ...request, run: undefined, range }, trouble };
-  }
-  if (!isUnknownField(error, 'ignoreCase')) return undefined;
-  const range = { ...request.range, ignoreCase: undefined };
-  return { request: { ...request, range }, trouble: 'the manager is older: lines that differ in case are missing' };
+  if (!isUnknownField(error, 'run')) return undefined;
+  const range = { ...request.range, since: run?.since, until: run?.until };
+  const trouble = "the manager is older: lines are selected by time, so this run's may be missing, or another run's may be included";
+  return { request: { ...request, run: undefined, range }, trouble };
 }
 
 /**

@@ -119,7 +119,8 @@ public final class AgentMain {
                             options.genericResources(), options.tunnelOptions(), options.domainPorts(), proxy,
                             managerUnit, restart);
             return run(
-                    new AgentProcess(directory, agent, restart, options.keepConnections(), options.handoverTimeout()),
+                    new AgentProcess(directory, agent, restart, new HandshakeMigration(stateDir),
+                            options.keepConnections(), options.handoverTimeout()),
                     successorLock.orElseThrow(), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "

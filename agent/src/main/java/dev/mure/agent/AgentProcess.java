@@ -40,6 +40,7 @@ final class AgentProcess {
     private final DataDirectory directory;
     private final Agent agent;
     private final RestartHandover restart;
+    private final HandshakeMigration migration;
     private final Duration drainTimeout;
     private final Duration handoverTimeout;
     private final AtomicBoolean stopRequested = new AtomicBoolean();
@@ -52,12 +53,13 @@ final class AgentProcess {
      *     the agent
      * @param handoverTimeout maximum delay of a shutdown of the machine
      */
-    AgentProcess(DataDirectory directory, Agent agent, RestartHandover restart, Duration drainTimeout,
-            Duration handoverTimeout) {
+    AgentProcess(DataDirectory directory, Agent agent, RestartHandover restart, HandshakeMigration migration,
+            Duration drainTimeout, Duration handoverTimeout) {
         this.handoverTimeout = handoverTimeout;
         this.directory = directory;
         this.agent = agent;
         this.restart = restart;
+        this.migration = migration;
         this.drainTimeout = drainTimeout;
     }
 
@@ -72,6 +74,8 @@ final class AgentProcess {
                 ServiceWatchdog _ = ServiceWatchdog.forService(restart.sockets());
                 Closeable _ = restart::releaseUnlessOffered) {
             restart.start();
+            // The previous process may be killed before it has undone its change.
+            restart.afterTakeover(migration::undo);
             timeout = runAgent();
             restart.onAgentStopped();
         } finally {
@@ -111,9 +115,12 @@ final class AgentProcess {
 
     private void serveUntilRelieved() throws IOException, InterruptedException {
         boolean relieved = restart.awaitSuccessor(shell, drainTimeout);
-        try (HandshakeMigration _ = HandshakeMigration.enable()) {
+        migration.enable();
+        try {
             agent.stopServing(relieved);
             restart.release();
+        } finally {
+            migration.undo();
         }
     }
 

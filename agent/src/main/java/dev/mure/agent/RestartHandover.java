@@ -88,6 +88,11 @@ final class RestartHandover implements RouteListener {
         return !takenOver.isDone();
     }
 
+    /** Runs the action in the background, once no predecessor serves. */
+    void afterTakeover(Runnable action) {
+        var _ = takenOver.thenRunAsync(action, Thread::startVirtualThread);
+    }
+
     void setProgress(Progress latest) {
         progress = latest;
     }

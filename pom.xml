@@ -196,6 +196,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <surefire.version>3.7.0</surefire.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
   </properties>
 
   <dependencyManagement>
@@ -354,6 +355,12 @@
         <groupId>com.github.docker-java</groupId>
         <artifactId>docker-java-transport-httpclient5</artifactId>
         <version>${docker-java.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
+        <classifier>cloud</classifier>
       </dependency>
       <dependency>
         <!-- Only for the compiler, which reads the annotations of docker-java's transport. -->

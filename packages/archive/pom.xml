@@ -123,9 +123,10 @@
               <failOnBlacklist>true</failOnBlacklist>
               <!-- Read a license before adding it. If the library's jar lacks the text, put it in
                    src/main/licenses. -->
-              <includedLicenses>Apache-2.0|BSD-3-Clause|EPL-2.0|MIT</includedLicenses>
+              <includedLicenses>Apache-2.0|BSD-2-Clause|BSD-3-Clause|EPL-2.0|MIT</includedLicenses>
               <licenseMerges>
                 <licenseMerge>Apache-2.0|Apache 2.0|Apache License, Version 2.0|Apache License Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0|Apache Software License - Version 2.0</licenseMerge>
+                <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
                 <licenseMerge>BSD-3-Clause|Go License</licenseMerge>
                 <licenseMerge>MIT|MIT license|The MIT License|Bouncy Castle Licence</licenseMerge>
               </licenseMerges>

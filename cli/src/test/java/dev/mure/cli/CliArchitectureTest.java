@@ -29,7 +29,7 @@ class CliArchitectureTest {
                         "dev.mure.lab..", "dev.mure.client.transport", "dev.mure.client.outcome",
                         "com.google.protobuf",
                         "com.google.gson.stream", "com.google.gson", "org.apache.commons.compress.archivers.tar",
-                        "picocli",
+                        "org.apache.commons.compress.compressors.zstandard", "picocli",
                         "org.jspecify..", "java..", "javax.crypto.spec", "javax.net.ssl", "javax.security.auth.x500",
                         "com.sun.net.httpserver")
                 .check(CLASSES);

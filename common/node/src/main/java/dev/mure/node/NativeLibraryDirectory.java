@@ -12,18 +12,20 @@ import java.nio.file.attribute.PosixFilePermissions;
 public final class NativeLibraryDirectory {
 
     private static final String NETTY_WORKDIR_PROPERTY = "io.netty.native.workdir";
+    private static final String ZSTD_WORKDIR_PROPERTY = "ZstdTempFolder";
 
     private NativeLibraryDirectory() {}
 
     /**
      * Switches to the fallback directory if the temporary directory does not allow execution. Must be called before any
-     * connection is opened.
+     * connection is opened or any layer is decompressed.
      */
     public static void configure(Path fallback) {
         if (System.getProperty(NETTY_WORKDIR_PROPERTY) == null
                 && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
                 && canExecute(fallback)) {
             System.setProperty(NETTY_WORKDIR_PROPERTY, fallback.toString());
+            System.setProperty(ZSTD_WORKDIR_PROPERTY, fallback.toString());
         }
     }
 

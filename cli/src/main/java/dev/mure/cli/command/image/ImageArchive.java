@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.mure.node.NativeLibraryDirectory;
 import dev.mure.v1.ImagePlatform;
 import java.io.Closeable;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarFile;
+import org.apache.commons.compress.compressors.zstandard.ZstdCompressorInputStream;
 
 /**
  * Reads the output of {@code docker save}: the legacy layout of the classic image store, or the OCI layout of the
@@ -99,7 +101,17 @@ final class ImageArchive implements Closeable {
         TarArchiveEntry entry = entry(layer.path());
         boolean zstd = startsWith(entry, ZSTD_MAGIC);
         InputStream content = tar.getInputStream(entry);
-        return zstd ? ZstdDecompressor.start(content) : content;
+        return zstd ? decompressZstd(content) : content;
+    }
+
+    private static InputStream decompressZstd(InputStream compressed) throws IOException {
+        NativeLibraryDirectory.configure(Path.of(System.getProperty("user.home")));
+        try {
+            return new ZstdCompressorInputStream(compressed);
+        } catch (LinkageError e) {
+            throw new IOException("a layer is compressed with zstd, whose native library does not load on this machine:"
+                    + " push the image from another machine, or use a registry", e);
+        }
     }
 
     /**

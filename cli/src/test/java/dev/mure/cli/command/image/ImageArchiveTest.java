@@ -4,14 +4,14 @@ import static dev.mure.cli.command.image.SampleArchive.config;
 import static dev.mure.cli.command.image.SampleArchive.digest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.commons.compress.compressors.zstandard.ZstdCompressorOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,10 +69,11 @@ class ImageArchiveTest {
 
     @Test
     void decompressesZstd() throws IOException {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/zstd")), "needs zstd");
-        Path plain = Files.writeString(directory.resolve("layer"), LAYER);
-        ByteString compressed =
-                ByteString.readFrom(new ProcessBuilder("zstd", "--stdout", plain.toString()).start().getInputStream());
+        ByteString.Output bytes = ByteString.newOutput();
+        try (OutputStream out = new ZstdCompressorOutputStream(bytes)) {
+            ByteString.copyFromUtf8(LAYER).writeTo(out);
+        }
+        ByteString compressed = bytes.toByteString();
 
         try (ImageArchive archive = withLayer(compressed)) {
             ImageArchive.Layer layer = archive.images().getFirst().layers().getFirst();
@@ -81,7 +82,7 @@ class ImageArchiveTest {
         }
         try (ImageArchive archive = withLayer(compressed.substring(0, compressed.size() - 6))) {
             assertThatIOException().isThrownBy(() -> archive.size(archive.images().getFirst().layers().getFirst()))
-                    .withMessage("zstd cannot decompress a layer");
+                    .withMessage("Truncated source");
         }
     }
 

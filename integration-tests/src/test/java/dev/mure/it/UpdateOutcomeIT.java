@@ -244,7 +244,8 @@ class UpdateOutcomeIT {
             if (scenario == Scenario.KILLED_LEADER) {
                 awaitEach("the update has started", service -> cluster.control().service(service).hasRollout());
                 leader.process().kill();
-                Stream.of(Client.values()).forEach(client -> mure.run("rollout", "set", "--delay", "0s", client.service()).succeeded());
+                Stream.of(Client.values())
+                        .forEach(client -> mure.run("rollout", "set", "--delay", "0s", client.service()).succeeded());
             }
 
             boolean succeeds = scenario.result == Result.SUCCEEDED;
@@ -278,7 +279,8 @@ class UpdateOutcomeIT {
     }
 
     private void awaitEach(String condition, Predicate<String> holdsForService) {
-        await(condition).atMost(TIMEOUT).until(() -> Stream.of(Client.values()).map(Client::service).allMatch(holdsForService));
+        await(condition).atMost(TIMEOUT)
+                .until(() -> Stream.of(Client.values()).map(Client::service).allMatch(holdsForService));
     }
 
     private void assertRunning(int revision, int tasks) {

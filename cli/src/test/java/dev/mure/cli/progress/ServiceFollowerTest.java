@@ -49,7 +49,8 @@ class ServiceFollowerTest {
     }
 
     private void follow(UpdateGoal goal, ProgressSource.Event... events) {
-        new ServiceFollower(new ScriptedSource(goal, events), new Convergence("redis", goal), shown::add, time).follow();
+        new ServiceFollower(new ScriptedSource(goal, events), new Convergence("redis", goal), shown::add, time)
+                .follow();
     }
 
     @Test

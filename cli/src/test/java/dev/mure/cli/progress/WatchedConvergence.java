@@ -25,8 +25,7 @@ final class WatchedConvergence {
         return at(nowNanos).evaluate();
     }
 
-    @Nullable
-    ProgressSnapshot snapshot(long nowNanos) {
+    @Nullable ProgressSnapshot snapshot(long nowNanos) {
         return at(nowNanos).snapshot(nowNanos);
     }
 

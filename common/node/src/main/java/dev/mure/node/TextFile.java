@@ -3,8 +3,9 @@ package dev.mure.node;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.nio.CharBuffer;
 import java.nio.charset.Charset;
+import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,47 +57,28 @@ public final class TextFile {
 
     /** Decodes the bytes of a file. */
     public static String decode(byte[] bytes) throws NotTextException {
-        if (startsWith(bytes, 0xEF, 0xBB, 0xBF)) {
-            return decode(bytes, 3, StandardCharsets.UTF_8);
+        Charset charset = startsWithUtf16Mark(bytes) ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        CharBuffer buffer = CharBuffer.allocate(bytes.length);
+        CoderResult result = charset.newDecoder().decode(ByteBuffer.wrap(bytes), buffer, true);
+        String text = buffer.flip().toString();
+        int nul = text.indexOf('\0');
+        if (nul >= 0) {
+            throw notText(text.substring(0, nul), "has a NUL byte, as in UTF-16 without a byte order mark");
         }
-        if (startsWith(bytes, 0xFF, 0xFE)) {
-            return decode(bytes, 2, StandardCharsets.UTF_16LE);
+        if (result.isError()) {
+            throw notText(text, "is not in " + charset.name());
         }
-        if (startsWith(bytes, 0xFE, 0xFF)) {
-            return decode(bytes, 2, StandardCharsets.UTF_16BE);
-        }
-        for (int i = 0; i < bytes.length; i++) {
-            if (bytes[i] == 0) {
-                throw notText(bytes, 0, i, "has a NUL byte, as in UTF-16 without a byte order mark");
-            }
-        }
-        return decode(bytes, 0, StandardCharsets.UTF_8);
+        // Only the decoder of UTF-16 consumes the mark.
+        return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    private static String decode(byte[] bytes, int from, Charset charset) throws NotTextException {
-        ByteBuffer buffer = ByteBuffer.wrap(bytes, from, bytes.length - from);
-        try {
-            return charset.newDecoder().decode(buffer).toString();
-        } catch (CharacterCodingException e) {
-            // The buffer's position is where decoding failed.
-            throw notText(bytes, from, buffer.position(), "is not in " + charset.name());
-        }
-    }
-
-    private static NotTextException notText(byte[] bytes, int from, int to, String cause) {
-        int line = 1;
-        for (int i = from; i < to; i++) {
-            line += bytes[i] == '\n' ? 1 : 0;
-        }
+    private static NotTextException notText(String before, String cause) {
+        long line = before.chars().filter(character -> character == '\n').count() + 1;
         return new NotTextException("line " + line + " " + cause + ": save the file as UTF-8");
     }
 
-    private static boolean startsWith(byte[] bytes, int... prefix) {
-        for (int i = 0; i < prefix.length; i++) {
-            if (i >= bytes.length || (bytes[i] & 0xFF) != prefix[i]) {
-                return false;
-            }
-        }
-        return true;
+    private static boolean startsWithUtf16Mark(byte[] bytes) {
+        int first = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+        return first == 0xFEFF || first == 0xFFFE;
     }
 }

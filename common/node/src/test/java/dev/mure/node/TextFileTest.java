@@ -58,7 +58,7 @@ class TextFileTest {
         Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
 
         assertThatExceptionOfType(TextFile.NotTextException.class).isThrownBy(() -> TextFile.read(file))
-                .withMessage("line 3 is not in UTF-16LE: save the file as UTF-8");
+                .withMessage("line 3 is not in UTF-16: save the file as UTF-8");
     }
 
     @Test

@@ -1,21 +1,18 @@
 package dev.mure.trust;
 
+import com.google.common.hash.Hashing;
+import dev.mure.node.Pem;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.List;
 
 /** Utilities for encoding, hashing and checking the dates of certificates. */
 public final class Certificates {
-
-    private static final int PEM_LINE_LENGTH = 64;
 
     private Certificates() {}
 
@@ -52,13 +49,7 @@ public final class Certificates {
 
     /** Converts a certificate from DER to PEM. */
     public static String toPem(byte[] der) {
-        return pemBlock("CERTIFICATE", der);
-    }
-
-    static String pemBlock(String label, byte[] der) {
-        return "-----BEGIN " + label + "-----\n"
-                + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[]{'\n'}).encodeToString(der)
-                + "\n-----END " + label + "-----\n";
+        return Pem.encode(Pem.CERTIFICATE, der);
     }
 
     /** True if the time is within the certificate's validity period. */
@@ -77,10 +68,6 @@ public final class Certificates {
     }
 
     public static byte[] sha256(byte[] bytes) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return Hashing.sha256().hashBytes(bytes).asBytes();
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.trust;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.mure.node.Pem;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -205,7 +206,7 @@ public final class ServerCredentials {
     public byte[] toPem() {
         StringBuilder pem = new StringBuilder();
         chain.forEach(certificate -> pem.append(Certificates.toPem(Certificates.encoded(certificate))));
-        pem.append(Certificates.pemBlock(PKCS8_KEY, key.getEncoded()));
+        pem.append(Pem.encode(PKCS8_KEY, key.getEncoded()));
         return pem.toString().getBytes(US_ASCII);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.mure.node.Pem;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.KeyPair;
@@ -32,20 +33,20 @@ class ServerCredentialsTest {
     private static final ServerCredentials SHOP = CA.issueForDomain("*.example.com", RANDOM, NOW);
     private static final String LEAF = Certificates.toPem(Certificates.encoded(SHOP.chain().getFirst()));
     private static final String ROOT = Certificates.toPem(Certificates.encoded(CA.root().certificate()));
-    private static final String KEY = Certificates.pemBlock("PRIVATE KEY", SHOP.key().getEncoded());
+    private static final String KEY = Pem.encode("PRIVATE KEY", SHOP.key().getEncoded());
 
     private static ServerCredentials parse(String pem) {
         return ServerCredentials.parse(pem.getBytes(UTF_8));
     }
 
     private static String withoutPkcs8(String label, PrivateKey key) throws IOException {
-        return Certificates.pemBlock(label,
+        return Pem.encode(label,
                 PrivateKeyInfo.getInstance(key.getEncoded()).parsePrivateKey().toASN1Primitive().getEncoded());
     }
 
     static List<String> layouts() throws IOException {
         return List.of(LEAF + ROOT + KEY, KEY + ROOT + LEAF, '\uFEFF' + (LEAF + KEY + ROOT).replace("\n", "\r\n"),
-                "Bag Attributes\n" + LEAF + LEAF + ROOT + Certificates.pemBlock("EC PARAMETERS", new byte[1])
+                "Bag Attributes\n" + LEAF + LEAF + ROOT + Pem.encode("EC PARAMETERS", new byte[1])
                         + withoutPkcs8("EC PRIVATE KEY", SHOP.key()));
     }
 
@@ -77,7 +78,7 @@ class ServerCredentialsTest {
                 arguments(LEAF, "1 certificate(s) and 0 key(s)"),
                 arguments(LEAF + KEY + KEY, "2 key(s)"),
                 arguments(ROOT + KEY, "not the RSA or ECDSA key"),
-                arguments(LEAF + Certificates.pemBlock("EC PRIVATE KEY", new byte[9]), "not the RSA or ECDSA key"),
+                arguments(LEAF + Pem.encode("EC PRIVATE KEY", new byte[9]), "not the RSA or ECDSA key"),
                 arguments(LEAF + KEY.replace("PRIVATE", "ENCRYPTED PRIVATE"), "is encrypted"),
                 arguments(Certificates.toPem(new byte[9]) + KEY, "certificate 1 is malformed"));
     }

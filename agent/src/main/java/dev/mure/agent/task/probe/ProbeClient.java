@@ -6,10 +6,11 @@ import dev.mure.node.Deadline;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.HealthProbe;
-import java.io.BufferedInputStream;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Proxy;
@@ -19,16 +20,20 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.impl.io.AbstractMessageParser;
+import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+import org.apache.hc.core5.http.io.SessionInputBuffer;
+import org.apache.hc.core5.http.message.BasicLineParser;
+import org.apache.hc.core5.util.CharArrayBuffer;
 
 /**
- * Performs one probe, on a connection of its own. Needs no HTTP library, because it reads only the status line. Follows
- * no redirect.
+ * Performs one probe, on a connection of its own. The final status line decides, so the headers after it may be late or
+ * malformed. Follows no redirect.
  */
 final class ProbeClient {
 
-    private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] ([1-9][0-9]{2})(?: .*)?", Pattern.DOTALL);
+    private static final int BUFFER_BYTES = 1 << 10;
     private static final int MAX_BYTES = 64 << 10;
     private static final Duration DISCARD_TIMEOUT = Duration.ofMillis(250);
     private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
@@ -38,12 +43,12 @@ final class ProbeClient {
 
     private final Socket socket;
     private final InputStream in;
+    private final SessionInputBuffer buffer = new SessionInputBufferImpl(BUFFER_BYTES);
     private Deadline deadline;
-    private int bytesRead;
 
     private ProbeClient(Socket socket, Deadline deadline) throws IOException {
         this.socket = socket;
-        this.in = new BufferedInputStream(socket.getInputStream());
+        this.in = new LimitedInput(socket.getInputStream());
         this.deadline = deadline;
     }
 
@@ -60,6 +65,8 @@ final class ProbeClient {
             return probe.getHttpPath().isEmpty() ? PASSED : result(probe, new ProbeClient(socket, deadline).get(probe));
         } catch (SocketTimeoutException e) {
             return failure(probe, "no response within " + GoDuration.format(timeout));
+        } catch (HttpException e) {
+            return failure(probe, "the response is not HTTP/1.1");
         } catch (IOException e) {
             return failure(probe, String.valueOf(e.getMessage()));
         }
@@ -101,65 +108,36 @@ final class ProbeClient {
     }
 
     /** Returns the final status. */
-    private int get(HealthProbe probe) throws IOException {
+    private int get(HealthProbe probe) throws IOException, HttpException {
         socket.getOutputStream().write(("GET " + probe.getHttpPath() + " HTTP/1.1\r\nHost: " + host(probe)
                 + (probe.getHttpHost().isEmpty() ? "" : "\r\nX-Forwarded-Proto: https")
                 + "\r\nUser-Agent: mure-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
         int status = readStatus();
         while (status < 200) {
-            skipHeaders();
+            AbstractMessageParser.parseHeaders(buffer, in, -1, -1, BasicLineParser.INSTANCE);
             status = readStatus();
         }
         discardRest();
         return status;
     }
 
-    private int readStatus() throws IOException {
-        Matcher line = STATUS_LINE.matcher(readLine());
-        if (!line.matches()) {
-            throw new ProtocolException("the response is not HTTP/1.1");
+    private int readStatus() throws IOException, HttpException {
+        CharArrayBuffer line = new CharArrayBuffer(BUFFER_BYTES);
+        if (buffer.readLine(line, in) < 0) {
+            throw new EOFException("the connection was closed without an HTTP response");
         }
-        return Integer.parseInt(line.group(1));
-    }
-
-    private void skipHeaders() throws IOException {
-        String line;
-        do {
-            line = readLine();
-        } while (!line.isEmpty());
-    }
-
-    private String readLine() throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int next = read(); next != '\n'; next = read()) {
-            if (next < 0) {
-                throw new EOFException("the connection was closed without an HTTP response");
-            }
-            line.append((char) next);
-        }
-        return line.toString().strip();
+        return BasicLineParser.INSTANCE.parseStatusLine(line).getStatusCode();
     }
 
     /** Closing with unread data resets the connection, which many servers log as an error. */
     private void discardRest() {
         deadline = Deadline.after(DISCARD_TIMEOUT);
         try {
-            int next;
-            do {
-                next = read();
-            } while (next >= 0);
+            in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException _) {
             // The status has decided the probe.
         }
-    }
-
-    private int read() throws IOException {
-        if (++bytesRead > MAX_BYTES) {
-            throw new ProtocolException("no final status in the first " + MAX_BYTES + " bytes of the response");
-        }
-        socket.setSoTimeout(remainingMillis(deadline));
-        return in.read();
     }
 
     /** Never returns 0, which a socket takes for no timeout. */
@@ -168,5 +146,25 @@ final class ProbeClient {
             throw new SocketTimeoutException();
         }
         return Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
+    }
+
+    /** Enforces the deadline and the size limit. */
+    private final class LimitedInput extends FilterInputStream {
+        private int bytesRead;
+
+        LimitedInput(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            if (bytesRead >= MAX_BYTES) {
+                throw new ProtocolException("no final status in the first " + MAX_BYTES + " bytes of the response");
+            }
+            socket.setSoTimeout(remainingMillis(deadline));
+            int count = super.read(bytes, offset, length);
+            bytesRead += count;
+            return count;
+        }
     }
 }

@@ -29,12 +29,14 @@ class ProbeClientTest {
     @CsvSource(delimiter = '|', textBlock = """
             HTTP/1.1 200 OK~Content-Length: 2~~ok               |
             HTTP/1.0 204~~                                      |
+            HTTP/1.1 200 OK~no colon~~                          |
             HTTP/1.1 304 Not Modified~~                         |
             HTTP/1.1 103 Early Hints~Link: x~~HTTP/1.1 200 OK~~ |
             HTTP/1.1 100 Continue~~HTTP/1.1 500 Oops~~          | status 500
             HTTP/1.1 404 Not Found~~                            | status 404
             SSH-2.0-OpenSSH~                                    | the response is not HTTP/1.1
-            HTTP/1.1 20                                         | the connection was closed without an HTTP response
+            HTTP/1.1 20                                         | the response is not HTTP/1.1
+            HTTP/1.1 100 Continue~~                             | the connection was closed without an HTTP response
             ''                                                  | the connection was closed without an HTTP response
             """)
     void theFinalStatusDecides(String response, @Nullable String failure) throws IOException {

@@ -22,7 +22,6 @@ import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskView;
 import dev.mure.v1.UpdateConfig;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +68,8 @@ final class PrettyRollout {
                         + view.getFailed() + " failed");
         if (view.hasEstimate()) {
             appendLine("Estimate",
-                    "about " + formatSeconds(ProtoTime.toDuration(view.getEstimate()).toMillis()) + " left");
+                    "about " + GoDuration.formatRemaining(ProtoTime.toDuration(view.getEstimate()).toMillis())
+                            + " left");
         }
         String stages = formatStages();
         if (!stages.isEmpty()) {
@@ -238,11 +238,6 @@ final class PrettyRollout {
     }
 
     private String timeUntil(long untilClockMillis) {
-        return formatSeconds(untilClockMillis - clockMillis);
-    }
-
-    /** Formats a duration rounded up to whole seconds; at least 1s, even if it is already due. */
-    private static String formatSeconds(long millis) {
-        return GoDuration.format(Duration.ofSeconds(Math.max(1, (millis + 999) / 1000)));
+        return GoDuration.formatRemaining(untilClockMillis - clockMillis);
     }
 }

@@ -52,7 +52,8 @@ final class RolloutStatus implements Command {
                 .print(invocation.environment().time().now()));
         if (!invocation.usesDeployCertificate()) {
             GetTrafficResponse traffic = invocation.client()
-                    .call(GetTrafficRequest.newBuilder().setService(id).build(), GetTrafficResponse.getDefaultInstance());
+                    .call(GetTrafficRequest.newBuilder().setService(id).build(),
+                            GetTrafficResponse.getDefaultInstance());
             invocation.out().append(TrafficTable.print(traffic));
         }
         return ExitCode.OK;

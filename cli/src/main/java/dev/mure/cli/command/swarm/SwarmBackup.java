@@ -94,7 +94,8 @@ final class SwarmBackup implements Command {
                     RecordClusterBackupResponse.getDefaultInstance());
         } catch (CommandException e) {
             invocation.err()
-                    .append("mure: the backup is complete, but the metrics may not show its time: " + e.getMessage() + "\n");
+                    .append("mure: the backup is complete, but the metrics may not show its time: " + e.getMessage()
+                            + "\n");
         }
     }
 

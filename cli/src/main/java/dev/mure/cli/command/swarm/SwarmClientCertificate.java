@@ -31,6 +31,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
@@ -270,11 +271,7 @@ final class SwarmClientCertificate implements Command {
     }
 
     private static String id(ClientCertificate certificate) {
-        StringBuilder id = new StringBuilder();
-        for (int i = 0; i < Math.min(ID_BYTES, certificate.getKeyDigest().size()); i++) {
-            int value = certificate.getKeyDigest().byteAt(i) & 0xff;
-            id.append(Character.forDigit(value >> 4, 16)).append(Character.forDigit(value & 0xf, 16));
-        }
-        return id.toString();
+        byte[] digest = certificate.getKeyDigest().toByteArray();
+        return HexFormat.of().formatHex(digest, 0, Math.min(ID_BYTES, digest.length));
     }
 }

@@ -360,7 +360,8 @@ class ServiceCreateTest extends TestWithManager {
         ServiceProgress running =
                 started.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
                         .addTasks(SampleViews.running(3, 1)).build();
-        manager.respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.stable(), started, running)));
+        manager.respond("WatchService",
+                StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.stable(), started, running)));
 
         CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",
                 "redis", "redis:3.0.6");
@@ -484,7 +485,8 @@ class ServiceCreateTest extends TestWithManager {
                 .build();
         try (StubHttpManager slow = StubHttpManager.onTcp()) {
             slow.respond("CreateService", CreateServiceResponse.newBuilder().setId("id").build())
-                    .respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.stable(), shortDeadline, shortDeadline)));
+                    .respond("WatchService", StubHttpManager
+                            .openStream(ManagerWatch.messages(UpdateGoals.stable(), shortDeadline, shortDeadline)));
 
             CliRun run = CliRun.of(Map.of("MURE_HOST", slow.address()), TimeSource.SYSTEM, "service", "create", "img");
 

@@ -81,7 +81,8 @@ class ServiceHistoryTest extends TestWithManager {
     private CliRun rollBack(ServiceProgress... progress) {
         manager.respond("RollbackService",
                 RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build())
-                .respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.rollback(1), progress)));
+                .respond("WatchService",
+                        StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.rollback(1), progress)));
         return mure("service", "rollback", "--to", "1", "redis");
     }
 

@@ -47,11 +47,13 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     void keepsFollowingTheRolloutAfterAManagerIsKilled() throws IOException {
         stubUpdate(Effect.NEW_REVISION);
         manager.respond("WatchService",
-                StubHttpManager.stream(ManagerWatch.messages(UpdateGoals.update(2), progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
+                StubHttpManager.stream(ManagerWatch.messages(UpdateGoals.update(2),
+                        progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
                         progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 1)), ""))
                 .respond("WatchService",
                         StubHttpManager.openStream(
-                                ManagerWatch.messages(UpdateGoals.update(2), progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 2),
+                                ManagerWatch.messages(UpdateGoals.update(2),
+                                        progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 2),
                                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed", 3))));
 
         assertThat(mure("service", "update", "--image", "redis:3.0.7", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
@@ -72,7 +74,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         stubUpdate(Effect.NEW_REVISION);
         String message = "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt";
         manager.respond("WatchService",
-                StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.update(2), progress(RolloutState.ROLLOUT_STATE_PAUSED, message, 0))));
+                StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.update(2),
+                        progress(RolloutState.ROLLOUT_STATE_PAUSED, message, 0))));
 
         CliRun run = mure("service", "update", "--image", "redis:bad", "redis");
 
@@ -89,7 +92,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         paused.getServiceBuilder().getRolloutBuilder().setPauseCause(PauseCause.PAUSE_CAUSE_FAILURE)
                 .setFailure(RolloutFailure.newBuilder().setSlot(2).setNodeName("h3").setError("task: non-zero exit (1)")
                         .addLastOutput("reading configuration").addLastOutput("bad port"));
-        manager.respond("WatchService", StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.update(2), paused.build())));
+        manager.respond("WatchService",
+                StubHttpManager.openStream(ManagerWatch.messages(UpdateGoals.update(2), paused.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis").err()).isEqualTo("""
                 service update paused: update paused due to x
@@ -109,7 +113,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3);
         manager.respond("WatchService",
                 StubHttpManager
-                        .openStream(ManagerWatch.messages(UpdateGoals.update(2), progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
+                        .openStream(ManagerWatch.messages(UpdateGoals.update(2),
+                                progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
                                 rollbackStarted.build(), rollbackCompleted.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis"))

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.docker;
 
+import dev.mure.node.Pem;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.trust.Certificates;
 import dev.mure.v1.RootView;
@@ -9,8 +10,6 @@ import java.util.Base64;
 
 /** Renders the root certificate as the {@code TLSInfo} of the swarm and of nodes. */
 final class TlsInfo {
-
-    private static final int PEM_LINE_LENGTH = 64;
 
     private TlsInfo() {}
 
@@ -24,9 +23,7 @@ final class TlsInfo {
         }
         Base64.Encoder base64 = Base64.getEncoder();
         return new TemplateObject()
-                .put("TrustRoot", "-----BEGIN CERTIFICATE-----\n"
-                        + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[]{'\n'}).encodeToString(der)
-                        + "\n-----END CERTIFICATE-----\n")
+                .put("TrustRoot", Pem.encode(Pem.CERTIFICATE, der))
                 .put("CertIssuerSubject", base64.encodeToString(certificate.getSubjectX500Principal().getEncoded()))
                 .put("CertIssuerPublicKey", base64.encodeToString(certificate.getPublicKey().getEncoded()));
     }

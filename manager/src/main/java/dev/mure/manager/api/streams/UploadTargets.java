@@ -1,5 +1,6 @@
 package dev.mure.manager.api.streams;
 
+import dev.mure.docker.text.ByteSize;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
@@ -124,15 +125,11 @@ final class UploadTargets implements AutoCloseable {
 
     private StatusException noSpace() {
         String shortages = responders.stream().limit(MAX_REASONS)
-                .map(receiver -> receiver.node().getName() + " needs " + formatSize(receiver.missingBytes())
-                        + " and has " + formatSize(receiver.freeBytes()))
+                .map(receiver -> receiver.node().getName() + " needs " + ByteSize.format(receiver.missingBytes())
+                        + " and has " + ByteSize.format(receiver.freeBytes()))
                 .collect(Collectors.joining(", "));
         return Status.FAILED_PRECONDITION.withDescription("no node has the disk space for image " + start.getName()
                 + " (" + shortages + "): free some, for example with 'mure image prune'").asException();
-    }
-
-    private static String formatSize(long bytes) {
-        return Math.ceilDiv(bytes, 1 << 20) + " MiB";
     }
 
     /** Returns a node that had the blob when the upload began, and that has not failed since. */

@@ -11,16 +11,15 @@ import dev.mure.manager.planning.node.ReconnectStorm;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.manager.state.store.StateTime;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Session;
 import dev.mure.v1.SetNodeState;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -120,8 +119,7 @@ final class LivenessPlanner implements Planner {
         // The node is down before an extended grace period is over.
         String grace = NodeGrace.isExtended(state)
                 ? ""
-                : ", longer than the grace period of " + Duration.ofMillis(graceMillis(state, node.getSession()))
-                        .toString().substring(2).toLowerCase(Locale.ROOT);
+                : ", longer than the grace period of " + GoDuration.formatMillis(graceMillis(state, node.getSession()));
         return SetNodeState.newBuilder().setNodeId(node.getId()).setState(NodeState.NODE_STATE_DOWN)
                 .setDownSince(Timestamps.fromSeconds(since))
                 .setMessage("agent not heard from since " + Instant.ofEpochSecond(since) + grace);

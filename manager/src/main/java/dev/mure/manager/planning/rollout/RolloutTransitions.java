@@ -4,11 +4,10 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
-import java.time.Duration;
-import java.util.Locale;
 
 /**
  * Pauses or completes a rollout. The messages use Docker's wording, except that a rollback is called a rollback where
@@ -47,12 +46,7 @@ final class RolloutTransitions {
     }
 
     static String withoutProgress(long millis, String reason) {
-        return "without progress for " + formatDuration(millis) + (reason.isEmpty() ? "" : ": " + reason);
-    }
-
-    /** Formats a duration as a user would write it, such as {@code 10m} or {@code 1m30s}. */
-    static String formatDuration(long millis) {
-        return Duration.ofMillis(millis).toString().substring(2).toLowerCase(Locale.ROOT);
+        return "without progress for " + GoDuration.formatMillis(millis) + (reason.isEmpty() ? "" : ": " + reason);
     }
 
     private static boolean isRollback(Rollout.Builder rollout) {

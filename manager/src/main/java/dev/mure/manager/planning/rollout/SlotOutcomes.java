@@ -5,6 +5,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ErrorMarkers;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -257,7 +258,7 @@ final class SlotOutcomes {
     }
 
     private String describeOverdue(Task overdue) {
-        String deadline = RolloutTransitions.formatDuration(round.policy().startDeadlineMillis());
+        String deadline = GoDuration.formatMillis(round.policy().startDeadlineMillis());
         if (TaskStates.failsAfterEarlyPass(overdue)) {
             return "not healthy within " + deadline + ": its health check passed at first, and then failed";
         }

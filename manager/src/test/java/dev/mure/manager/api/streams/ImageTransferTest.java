@@ -245,7 +245,7 @@ class ImageTransferTest {
         addNodes(8);
         IntStream.rangeClosed(1, 8).forEach(i -> stores.of("n" + i).freeBytes = 0);
         assertThatThrownBy(() -> new Upload(image(1)))
-                .hasMessageContaining("no node has the disk space for image app:1 (n1 needs 1 MiB and has 0 MiB");
+                .hasMessageContaining("no node has the disk space for image app:1 (n1 needs 82B and has 0B");
 
         stores.of("n8").freeBytes = 1_000;
         assertThat(new Upload(image(1)).finish()).containsExactly("n8");

@@ -271,7 +271,7 @@ class SlowStopsTest {
         pass(4);
         assertThat(rollout().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
         pass(2);
-        assertThat(rollout().getFailure().getError()).startsWith("not running within 5m");
+        assertThat(rollout().getFailure().getError()).startsWith("not running within 5m0s");
     }
 
     @Test

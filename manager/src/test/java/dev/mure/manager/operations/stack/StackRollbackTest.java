@@ -223,7 +223,7 @@ class StackRollbackTest {
                 .setPutRollout(update.toBuilder().setProgressDeadlineClockMillis(shop.cluster.now())).build()));
         shop.runToEnd();
 
-        assertThat(shop.view().getMessage()).startsWith("shop_web: update rolled back without progress for 10m");
+        assertThat(shop.view().getMessage()).startsWith("shop_web: update rolled back without progress for 10m0s");
     }
 
     @Test

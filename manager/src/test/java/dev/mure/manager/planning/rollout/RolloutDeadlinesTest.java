@@ -55,7 +55,7 @@ class RolloutDeadlinesTest {
         web.advance(1);
         assertThat(web.update()).isEqualTo("paused: update paused due to failure or early termination of task "
                 + web.newest(1).getId());
-        assertThat(web.rollout().getFailure().getError()).startsWith("not running within 5m");
+        assertThat(web.rollout().getFailure().getError()).startsWith("not running within 5m0s");
         assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 
@@ -104,7 +104,7 @@ class RolloutDeadlinesTest {
         web.settleFor(10 * MINUTE - 1_000);
         assertThat(web.update()).isEqualTo("updating: update in progress");
         web.settleFor(2_000);
-        assertThat(web.update()).startsWith("paused: update paused without progress for 10m");
+        assertThat(web.update()).startsWith("paused: update paused without progress for 10m0s");
         assertThat(web.rollout().getPauseCause()).isEqualTo(PauseCause.PAUSE_CAUSE_NO_PROGRESS);
         assertThat(web.countRunning("v1")).isEqualTo(2);
     }
@@ -117,7 +117,7 @@ class RolloutDeadlinesTest {
         web.settleFor(15 * MINUTE - 1_000);
         assertThat(web.update()).isEqualTo("updating: update in progress");
         web.settleFor(2_000);
-        assertThat(web.update()).startsWith("paused: update paused without progress for 10m");
+        assertThat(web.update()).startsWith("paused: update paused without progress for 10m0s");
     }
 
     @Test
@@ -127,7 +127,7 @@ class RolloutDeadlinesTest {
                 .updatePolicy(update -> update.setFailureAction(FailureAction.CONTINUE))
                 .update("v2")
                 .advance(11 * MINUTE);
-        assertThat(web.update()).startsWith("paused: update paused without progress for 10m: slot 1: ")
+        assertThat(web.update()).startsWith("paused: update paused without progress for 10m0s: slot 1: ")
                 .endsWith("no suitable node (1 node not available for new tasks): n1 is paused");
     }
 

@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.docker.images;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.images.BlobDigest;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
 import dev.mure.node.registry.ImageName;
@@ -15,11 +16,8 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -113,7 +111,7 @@ final class RegistryClient {
             response = send(url, sameOrigin ? authorization : "", "");
         }
         byte[] body = bodyOf(response);
-        if (!digest.equals("sha256:" + sha256(body))) {
+        if (!digest.equals(BlobDigest.of(body))) {
             throw new IOException("the content of " + digest + " does not match its digest");
         }
         return ImageJson.parse(body);
@@ -194,13 +192,5 @@ final class RegistryClient {
 
     private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
-    }
-
-    private static String sha256(byte[] content) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
     }
 }

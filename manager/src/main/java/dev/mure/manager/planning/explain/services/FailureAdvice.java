@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain.services;
 
+import dev.mure.docker.text.ByteSize;
 import dev.mure.manager.planning.explain.cluster.DiskCauses;
 import dev.mure.manager.planning.explain.data.BindCauses;
 import dev.mure.manager.planning.explain.data.ImageCauses;
@@ -10,7 +11,6 @@ import dev.mure.manager.planning.explain.network.NetworkCauses;
 import dev.mure.manager.planning.explain.network.PortAdvice;
 import dev.mure.manager.planning.explain.releases.DowngradeAdvice;
 import dev.mure.manager.planning.explain.releases.RepairAdvice;
-import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
@@ -206,11 +206,7 @@ public record FailureAdvice(ClusterState state) {
 
     private static String memoryFlag(TaskSpec spec) {
         long limit = spec.getResources().getLimits().getMemoryBytes();
-        return limit > 0 ? "--limit-memory " + formatBytes(2 * limit) : "--reserve-memory BYTES";
-    }
-
-    static String formatBytes(long count) {
-        return new ResourceShortage(ResourceShortage.Resource.MEMORY, count, 0).format(count);
+        return limit > 0 ? "--limit-memory " + ByteSize.format(2 * limit) : "--reserve-memory BYTES";
     }
 
     private static String recreateFileCommand(Task failed, String service) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain.services;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.docker.text.ByteSize;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
@@ -138,7 +139,7 @@ record FailureCauses(ClusterState state, long nowMillis, TaskProblem taskProblem
                 .map(spec -> spec.getResources().getLimits().getMemoryBytes())
                 .orElse(0L);
         return limit > 0
-                ? "its limit is " + FailureAdvice.formatBytes(limit)
+                ? "its limit is " + ByteSize.format(limit)
                 : "it has no limit, so its machine ran out of memory";
     }
 }

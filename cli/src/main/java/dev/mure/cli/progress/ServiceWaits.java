@@ -2,7 +2,6 @@ package dev.mure.cli.progress;
 
 import dev.mure.cli.progress.ProgressSnapshot.Phase;
 import dev.mure.client.outcome.CurrentRollout;
-import dev.mure.v1.RolloutView;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.TaskView;
@@ -68,15 +67,10 @@ final class ServiceWaits {
         List<Entry> entries = new ArrayList<>();
         Set<Integer> waitingSlots = new HashSet<>();
         Set<String> listedOutcomes = new HashSet<>();
-        RolloutView rollout = progress.getRollout();
         boolean inProgress = CurrentRollout.isInProgress(progress.getService());
-        for (RolloutWait wait : rollout.getWaitsList()) {
+        for (RolloutWait wait : progress.getRollout().getWaitsList()) {
             entries.add(new Entry(wait.getSlot(), Wait.of(wait, clockMillis), inProgress));
             waitingSlots.add(wait.getSlot());
-        }
-        if (rollout.getWaitsCount() == 0) {
-            rollout.getWaitingForList()
-                    .forEach(line -> entries.add(new Entry(Phase.ALL_SLOTS, Wait.ofOlderText(line), inProgress)));
         }
         for (TaskView view : progress.getTasksList()) {
             if (view.getUpToDate() && !waitingSlots.contains(view.getTask().getSlot())) {

@@ -5,7 +5,6 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.RolloutWait;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * A condition that a command waits for.
@@ -17,7 +16,6 @@ import java.util.regex.Pattern;
 public record Wait(String id, String key, String line) {
 
     private static final String OMITTED = "omitted";
-    private static final Pattern DURATION = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
 
     /** @param clockMillis the current state time */
     public static Wait of(RolloutWait wait, long clockMillis) {
@@ -52,15 +50,9 @@ public record Wait(String id, String key, String line) {
         List<Wait> waits = new ArrayList<>();
         for (String detail : explanation.getDetailsList()) {
             String key = waits.size() < explanation.getDetailKeysCount() ? explanation.getDetailKeys(waits.size()) : "";
-            waits.add(key.isEmpty() ? ofOlderText(detail) : new Wait(key, key, detail));
+            waits.add(key.isEmpty() ? of(detail) : new Wait(key, key, detail));
         }
         return waits;
-    }
-
-    /** Returns the wait for a text of an older manager, which does not say where its countdowns are. */
-    public static Wait ofOlderText(String line) {
-        String key = DURATION.matcher(line).replaceAll("");
-        return new Wait(key, key, line.replace('\n', ' '));
     }
 
     /** Returns this wait as a part of a longer line. */

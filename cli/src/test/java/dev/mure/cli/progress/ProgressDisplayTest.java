@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.testing.FakeTime;
+import dev.mure.v1.RolloutWait;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ProgressDisplayTest {
@@ -71,9 +71,14 @@ class ProgressDisplayTest {
         assertThat(takeOutput()).isEqualTo("\r\033[2Koverall progress: …\n\r\033[2K1/2: running  \n");
     }
 
-    private static ProgressSnapshot waiting(int secondsLeft, String... reasons) {
+    private static Wait delay(int seconds) {
+        return Wait.of(RolloutWait.newBuilder().setWords("delay").setUntilClockMillis(seconds * 1000L)
+                .setSuffix(" until the next slot").build(), 0);
+    }
+
+    private static ProgressSnapshot waiting(int secondsLeft, Wait... waits) {
         return new ProgressSnapshot("", "overall progress: 1 out of 2 tasks", List.of(), List.of(), List.of(),
-                Stream.of(reasons).map(Wait::ofOlderText).toList(), Optional.of(Duration.ofSeconds(secondsLeft)),
+                List.of(waits), Optional.of(Duration.ofSeconds(secondsLeft)),
                 new ProgressSnapshot.NotStarted());
     }
 
@@ -81,17 +86,17 @@ class ProgressDisplayTest {
     void writesWaitReasonsAndTheEstimateOnlyWhenTheyChange() {
         LineDisplay display = new LineDisplay(out, new FakeTime());
 
-        display.show(waiting(80, "delay: 8s left until the next slot", "web.2 waits for a node"));
+        display.show(waiting(80, delay(8), Wait.of("web.2 waits for a node")));
         assertThat(takeOutput()).isEqualTo("""
                 overall progress: 1 out of 2 tasks
                 waiting: delay: 8s left until the next slot
                 waiting: web.2 waits for a node
                 estimate: about 1m20s left
                 """);
-        display.show(waiting(79, "delay: 7s left until the next slot", "web.2 waits for a node"));
-        display.show(waiting(84, "delay: 6s left until the next slot"));
+        display.show(waiting(79, delay(7), Wait.of("web.2 waits for a node")));
+        display.show(waiting(84, delay(6)));
         assertThat(takeOutput()).isEmpty();
-        display.show(waiting(200, "web.2 waits for a node"));
+        display.show(waiting(200, Wait.of("web.2 waits for a node")));
         assertThat(takeOutput()).isEqualTo("waiting: web.2 waits for a node\nestimate: about 3m20s left\n");
     }
 
@@ -127,7 +132,7 @@ class ProgressDisplayTest {
 
     @Test
     void drawsWaitReasonsAndTheEstimateOnATerminal() {
-        new TerminalDisplay(out, 100).show(waiting(80, "delay: 8s left until the next slot"));
+        new TerminalDisplay(out, 100).show(waiting(80, delay(8)));
         assertThat(takeOutput()).isEqualTo("""
                 \r\033[2Koverall progress: 1 out of 2 tasks
                 \r\033[2Kwaiting: delay: 8s left until the next slot
@@ -138,7 +143,7 @@ class ProgressDisplayTest {
     @Test
     void wrapsALongWaitSoThatItsEndIsVisible() {
         new TerminalDisplay(out, 80).show(waiting(80,
-                "web.1 waits for its health check on h1 (last result: exit code 127: sh: curl: not found)"));
+                Wait.of("web.1 waits for its health check on h1 (last result: exit code 127: sh: curl: not found)")));
 
         assertThat(takeOutput().replace("\r\033[2K", "")).contains("""
                 waiting: web.1 waits for its health check on h1 (last result: exit code 127:

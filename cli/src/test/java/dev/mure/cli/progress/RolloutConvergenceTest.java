@@ -129,8 +129,9 @@ class RolloutConvergenceTest {
     void showsWaitReasonsAndRemainingTime() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder blocked = progress(2, updating, SampleViews.running(1, 1)).toBuilder();
-        blocked.getRolloutBuilder().setEstimate(SampleViews.seconds(30))
-                .addAllWaitingFor(List.of("a\nb", "c", "d", "e", "f", "g", "h"));
+        blocked.getRolloutBuilder().setEstimate(SampleViews.seconds(30));
+        List.of("a\nb", "c", "d", "e", "f", "g", "h")
+                .forEach(words -> blocked.getRolloutBuilder().addWaitsBuilder().setWords(words));
         convergence.observe(blocked.build(), 0);
 
         assertThat(snapshot(convergence, 3 * SECOND - 1).waitingFor()).isEmpty();
@@ -164,26 +165,13 @@ class RolloutConvergenceTest {
     }
 
     @Test
-    void theCountdownInAnOlderManagersTextIsNoNewWait() {
-        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        ServiceProgress.Builder progress = progress(2, updating).toBuilder();
-        progress.getRolloutBuilder().addWaitingFor("canary: promoted in 1m1s if all its tasks stay healthy");
-        convergence.observe(progress.build(), 0);
-        progress.getRolloutBuilder().setWaitingFor(0, "canary: promoted in 59s if all its tasks stay healthy");
-        convergence.observe(progress.build(), 2 * SECOND);
-
-        assertThat(snapshot(convergence, 3 * SECOND).waitingFor()).map(Wait::line)
-                .containsExactly("canary: promoted in 59s if all its tasks stay healthy");
-    }
-
-    @Test
     void showsTheMonitorPeriodOnlyOnce() {
         Rollout.Builder updating =
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                         .setWatchUntilClockMillis(1_004_000);
         TaskView[] tasks = {SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)};
         ServiceProgress.Builder progress = progress(2, updating.build(), tasks).toBuilder();
-        progress.getRolloutBuilder().addWaitingFor("monitor: 4s left");
+        progress.getRolloutBuilder().addWaitsBuilder().setWords("monitor").setUntilClockMillis(1_004_000);
         convergence.observe(progress.build(), 0);
 
         assertThat(snapshot(convergence, 2 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(2));

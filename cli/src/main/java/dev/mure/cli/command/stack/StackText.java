@@ -50,9 +50,7 @@ final class StackText {
     }
 
     static Wait waitOf(StackServiceView service) {
-        return service.hasWait()
-                ? Wait.of(service.getWait(), service.getMessage())
-                : Wait.ofOlderText(service.getMessage());
+        return service.hasWait() ? Wait.of(service.getWait(), service.getMessage()) : Wait.of(service.getMessage());
     }
 
     /** Returns, for example, {@code shop_web runs app:3 at https://shop.test}. */

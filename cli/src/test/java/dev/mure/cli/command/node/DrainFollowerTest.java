@@ -90,7 +90,8 @@ class DrainFollowerTest extends TestWithManager {
     void waitsBeyondItsTimeoutForATaskWithinItsGracePeriod() {
         for (String remaining : List.of("29m50s", "29m49s")) {
             manager.respond("Explain", ExplainResponse.newBuilder().addExplanations(Explanation.newBuilder()
-                    .setCause("slow-stop").addDetails("redis.1.t1 on h1 is killed in " + remaining)).build());
+                    .setCause("slow-stop").addDetailKeys("t1").addDetails("redis.1.t1 on h1 is killed in " + remaining))
+                    .build());
         }
         int pollsInElevenMinutes = 11 * 60 * 2;
         for (int i = 0; i < pollsInElevenMinutes; i++) {

@@ -69,8 +69,10 @@ class StackDeployTest extends TestWithManager {
     void printsEachProgressChangeOnce() throws IOException {
         stubDeploy();
         for (int poll = 0; poll < 15; poll++) {
-            stubStack(
-                    stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for " + (75 - poll) + "s"));
+            StackView.Builder stack =
+                    stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for " + (75 - poll) + "s");
+            stack.getServicesBuilder(0).getWaitBuilder().setWords("watched");
+            stubStack(stack);
         }
         stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
 
@@ -290,6 +292,17 @@ class StackDeployTest extends TestWithManager {
                 shop_web runs web:1 at https://shop.test
                 Stack shop is deployed
                 """);
+    }
+
+    @Test
+    void printsAMessageWithoutAWaitAsItIs() {
+        stubDeploy();
+        for (int poll = 0; poll < 15; poll++) {
+            stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "waits for shop_5m"));
+        }
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+
+        assertThat(mure("stack", "deploy", "-c", file).out()).containsOnlyOnce("shop_web: 2/2  waits for shop_5m\n");
     }
 
     private void stubOldTaskWait(int slot, int polls) {

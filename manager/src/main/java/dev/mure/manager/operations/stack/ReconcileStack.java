@@ -42,13 +42,10 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
      * @param reason the message for the user
      */
     static void beginRollback(TransactionBuilder transaction, IdSource ids, NamedObject object,
-            StackRollout.Builder deployment, String reason) {
+            StackRollout deployment, String reason) {
         Stack stack = object.getStack();
-        if (!StackStates.isInProgress(deployment.build())) {
-            refreshFinishedRollout(deployment, stack);
-        }
-        new StackRolloutRound(transaction, ids, object, deployment).startRollback(reason);
-        Stack.Builder next = stack.toBuilder().setRollout(deployment);
+        StackRollout current = StackStates.isInProgress(deployment) ? deployment : refreshed(deployment, stack);
+        Stack.Builder next = stack.toBuilder().setRollout(StackRollbackStart.of(transaction, object, current, reason));
         if (deployment.getIndex() == stack.getPrevious().getIndex()) {
             next.clearPrevious();
         }
@@ -74,7 +71,8 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
             StackRollout deployment = StackStates.rollbackTarget(stack.getStack()).orElseThrow();
             StackStep failed = deployment.getStepsList().stream().filter(step -> step.getServiceName().equals(name))
                     .findFirst().orElseThrow();
-            beginRollback(transaction, ids, stack, deployment.toBuilder().setFailedService(name).setFailure(failure),
+            beginRollback(transaction, ids, stack,
+                    deployment.toBuilder().setFailedService(name).setFailure(failure).build(),
                     name + ": " + failure.getError() + StackRollbackPlan.describeContent(pending, failed));
         } else if (StackStates.isInProgress(rollout)) {
             NamedObject next = advance(transaction, ids, stack);
@@ -107,7 +105,7 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
 
     private static NamedObject advance(TransactionBuilder transaction, IdSource ids, NamedObject stack) {
         NamedObject.Builder next = stack.toBuilder();
-        new StackRolloutRound(transaction, ids, stack, next.getStackBuilder().getRolloutBuilder()).advance();
+        next.getStackBuilder().setRollout(StackRolloutRound.advance(transaction, ids, stack));
         if (next.getStack().getRollout().getReturnsTo() > 0) {
             next.getStackBuilder().clearPrevious(); // It is not the deployment that is now in effect.
         }
@@ -130,12 +128,14 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
      * Prepares a finished rollout for its rollback: its deadlines have expired, and a later rollout may have newer
      * records of the services.
      */
-    private static void refreshFinishedRollout(StackRollout.Builder rollout, Stack stack) {
+    private static StackRollout refreshed(StackRollout finished, Stack stack) {
+        StackRollout.Builder rollout = finished.toBuilder();
         Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             step.clearWaitDeadlineClockMillis();
             Optional.ofNullable(deployed.remove(step.getServiceName())).ifPresent(step::setDeployed);
         }
         deployed.forEach((service, record) -> rollout.addStepsBuilder().setServiceName(service).setDeployed(record));
+        return rollout.build();
     }
 }

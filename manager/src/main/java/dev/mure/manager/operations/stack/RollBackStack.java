@@ -64,7 +64,7 @@ public record RollBackStack(String name, long toDeployment, IdSource ids, String
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             rollback.setAuthor(author).clearFailure().clearFailedService().clearAborted().clearDeployScope();
             scope.ifPresent(rollback::setDeployScope);
-            ReconcileStack.beginRollback(transaction, ids, object, rollback, "manually requested rollback"
+            ReconcileStack.beginRollback(transaction, ids, object, rollback.build(), "manually requested rollback"
                     + (target.getReturnsTo() == 0 ? "" : " to deployment " + target.getReturnsTo()));
         }
         if (toDeployment != 0) {

@@ -55,7 +55,7 @@ public final class StackDryRun {
     static List<StackChange> ofFailure(ClusterState state, NamedObject stack, Service failed, StackRollout target) {
         StackDryRun run = new StackDryRun(state, state, state.clockMillis());
         ReconcileStack.beginRollback(run.dryRun, run.ids, stack,
-                stack.getStack().getRollout().toBuilder().setFailedService(failed.getName()), "");
+                stack.getStack().getRollout().toBuilder().setFailedService(failed.getName()).build(), "");
         return run.finishRollback(stack.getId(), target);
     }
 
@@ -95,7 +95,7 @@ public final class StackDryRun {
     private List<String> finish(String stackId) {
         NamedObject stack = dryRun.state().object(stackId).orElseThrow();
         StackRollout rollout = stack.getStack().getRollout();
-        new StackRolloutRound(dryRun, ids, stack, rollout.toBuilder()).applyRemainingSteps();
+        StackRolloutRound.applyRemainingSteps(dryRun, ids, stack);
         return rollout.getStepsList().stream().filter(ReadySteps::isUnfinished).map(StackStep::getServiceName).toList();
     }
 

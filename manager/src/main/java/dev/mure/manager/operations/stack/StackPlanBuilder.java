@@ -238,7 +238,7 @@ final class StackPlanBuilder {
         if (consumer.isEmpty()) {
             return draft;
         }
-        new StepApplier(dryRun, ids, StackRollout.getDefaultInstance()).updateSecretsAndConfigs(draft.toBuilder(),
+        new StepApplier(dryRun, ids, StackRollout.newBuilder()).updateSecretsAndConfigs(draft.toBuilder(),
                 consumers);
         StackChange.Builder change = response.addChangesBuilder();
         StackDryRun.describeSlots(dryRun.state(), dryRun.state().service(consumer.get().getId()).orElseThrow(), change);

@@ -13,12 +13,14 @@ import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Domain;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceVersion;
-import dev.mure.v1.StackRolloutOrBuilder;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -30,10 +32,30 @@ import java.util.Optional;
  * <li>{@code deployed}: the settings that it applied, by which the next deployment detects changes made by hand.
  * </ul>
  */
-record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrBuilder rollout) {
+record StepApplier(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout) {
+
+    /** Starts one of the rollout's steps. Its service keeps the domains that other steps take over until they serve. */
+    void start(StackStep.Builder step, FileConsumers consumers) throws RejectedException {
+        if (step.getFilesOnly()) {
+            updateSecretsAndConfigs(step, consumers);
+            return;
+        }
+        boolean rollingBack = StackStates.isRollback(rollout);
+        StackDomains domains = new StackDomains(transaction, rollingBack);
+        StackStep waiting = step.build();
+        List<Domain> passing = rollout.getStepsList().stream()
+                .flatMap(other -> domains.passing(waiting, other).stream()).distinct().toList();
+        apply(step);
+        domains.retain(step.getServiceName(), passing);
+        if (!rollingBack) {
+            List<String> previousOwners = domains.previousOwners(step.getServiceName());
+            rollout.getStepsBuilderList().stream().filter(other -> previousOwners.contains(other.getServiceName()))
+                    .forEach(this::recordBefore);
+        }
+    }
 
     /** Removes, creates, restores or updates the step's service. */
-    void apply(StackStep.Builder step) throws RejectedException {
+    private void apply(StackStep.Builder step) throws RejectedException {
         boolean rollingBack = StackStates.isRollback(rollout);
         if (rollingBack && step.hasBefore()) {
             step.setBefore(Rotations.keep(transaction.state(), step.getBefore()));
@@ -50,7 +72,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         Optional<Service> service = serviceOf(step);
         if (rollingBack && removesService && service.filter(Service::hasJob).isPresent()) {
             // A job's work cannot be undone, so one that has run may stay, with its logs.
-            boolean kept = new JobRollback(transaction, service.get()).tryKeep(step, rollout.hasDeployScope());
+            boolean kept = new JobRollback(transaction).tryKeep(service.get(), step, rollout.hasDeployScope());
             if (kept) {
                 markDone(step.clearGoes());
                 return;
@@ -138,7 +160,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
     }
 
     /** Records {@code before} in a step that is still waiting, because another step takes a domain from its service. */
-    void recordBefore(StackStep.Builder step) {
+    private void recordBefore(StackStep.Builder step) {
         if (!step.getTouched()) {
             serviceOf(step).ifPresent(
                     service -> step.setBefore(currentVersion(transaction.state(), service, step)).setTouched(true));

@@ -15,6 +15,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Share;
+import dev.mure.v1.StackServiceView.WaitReason;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
@@ -174,6 +175,7 @@ class ProvisionalHealthTest {
         deployUntilEarlyPass();
         assertThat(stack.view().getServices(1).getMessage())
                 .isEqualTo("waits for shop_broker to pass a regular health check");
+        assertThat(stack.view().getServices(1).getWaitReason()).isEqualTo(WaitReason.DEPENDENCY_HEALTH);
 
         report(broker(), health);
         web.leaderChange();

@@ -15,7 +15,6 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FileKind;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
@@ -334,7 +333,6 @@ class RotationsTest extends DeployerFixture {
     @ParameterizedTest
     @ValueSource(strings = {"crash:2", "migrate:1"})
     void aJobLosesTheContentOfADeploymentThatIsRolledBack(String image) throws RejectedException {
-        shop.cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(10));
         shop.service("migrate", "migrate:1", job()).config("conf", "right", "migrate").deploy();
         shop.advance(2).completeJob("migrate").runToEnd();
         shop.service("migrate", image, spec -> container(c -> c.addEnv("RUN=2")).apply(job().apply(spec)))

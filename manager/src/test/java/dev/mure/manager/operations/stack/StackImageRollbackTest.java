@@ -13,14 +13,11 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageView.Usage;
 import dev.mure.v1.Label;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.ServiceSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a stack's rollback restores the images of its jobs, and the names of pushed images. */
 class StackImageRollbackTest {
@@ -52,10 +49,8 @@ class StackImageRollbackTest {
         return shop.spec("migrate").getTask().getContainer().getImage();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {8, 10})
-    void aFinishedJobGetsItsImageBackWithoutRunning(int featureLevel) throws Exception {
-        shop.cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(featureLevel));
+    @Test
+    void aFinishedJobGetsItsImageBackWithoutRunning() throws Exception {
         deployRelease(1);
         deployRelease(2);
         deployRelease(3);
@@ -70,10 +65,8 @@ class StackImageRollbackTest {
         assertThat(effects(defineRelease(1).deploy())).containsExactly("shop_migrate UNCHANGED", "shop_web UNCHANGED");
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {8, 10})
-    void deployingTheReleaseAgainRunsItsJobAgain(int featureLevel) throws Exception {
-        shop.cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(featureLevel));
+    @Test
+    void deployingTheReleaseAgainRunsItsJobAgain() throws Exception {
         deployRelease(1);
         deployRelease(2);
         rollBack();

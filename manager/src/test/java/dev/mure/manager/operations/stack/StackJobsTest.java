@@ -21,6 +21,7 @@ import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackServiceView.WaitReason;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
@@ -165,6 +166,8 @@ class StackJobsTest {
                 .containsExactly("job shop_migrate is still running, and the rollback waits for it: " + STOP_HINT);
         assertThat(shop.view().getServicesList()).extracting(StackServiceView::getMessage)
                 .contains("waits for job shop_migrate to finish", "waits for its current run to finish");
+        assertThat(shop.view().getServicesList()).filteredOn(view -> view.getMessage().endsWith(" to finish"))
+                .extracting(StackServiceView::getWaitReason).containsOnly(WaitReason.RUNNING_JOB);
 
         shop.cluster.leaderChange();
         if (succeeds) {

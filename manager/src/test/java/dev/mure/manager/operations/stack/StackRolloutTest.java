@@ -29,9 +29,11 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackServiceView.WaitReason;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.Transaction;
@@ -54,6 +56,10 @@ class StackRolloutTest {
         assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1");
         assertThat(shop.view().getServicesList()).extracting(StackServiceView::getMessage)
                 .containsExactly("being monitored", "waits for shop_db", "waits for shop_web");
+        assertThat(shop.view().getServicesList()).extracting(StackServiceView::getWaitReason)
+                .containsExactly(WaitReason.WAIT_REASON_UNSPECIFIED, WaitReason.OTHER_STEPS, WaitReason.OTHER_STEPS);
+        assertThat(shop.view().getServices(0).getWait().getGate()).isEqualTo(Gate.MONITOR);
+        assertThat(shop.view().getServicesList()).allMatch(view -> view.getWait().getWords().equals(view.getMessage()));
         assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1 web=web:1,web:1");
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackServiceView.WaitReason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +52,8 @@ class StopsBeforeJobsTest {
         assertThat(image("migrate")).isEqualTo("job:1");
         assertThat(shop.view().getServicesList()).filteredOn(view -> view.getName().equals("shop_migrate"))
                 .map(StackServiceView::getMessage).containsExactly("waits for shop_api to stop");
+        assertThat(shop.view().getServicesList()).filteredOn(view -> view.getName().equals("shop_migrate"))
+                .map(StackServiceView::getWaitReason).containsExactly(WaitReason.DEPENDENT_STOP);
 
         assertThat(shop.advance(2).runningImages()).isEqualTo("api= cache=cache:1 migrate=job:2");
         assertThat(shop.completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);

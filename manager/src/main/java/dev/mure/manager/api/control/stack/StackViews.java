@@ -19,8 +19,8 @@ import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.ChangedServices;
-import dev.mure.manager.planning.stack.steps.JobWaits;
 import dev.mure.manager.planning.stack.steps.ReadySteps;
+import dev.mure.manager.planning.stack.steps.ReadySteps.StepWait;
 import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.stack.steps.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -32,7 +32,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
-import dev.mure.v1.RolloutWait;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Stack;
@@ -45,7 +45,6 @@ import dev.mure.v1.StackView;
 import dev.mure.v1.TrafficVerdict;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -121,8 +120,7 @@ public final class StackViews {
                 .setAdvice(DowngradeAdvice.describe(state, rollout));
         rollback.ifPresent(target -> view.addAllRollbackTargets(StackRollbackPlan.describeTargets(state, target)));
         SortedMap<String, StepStatus> statuses = StepEvaluator.evaluate(state, rollout, nowMillis);
-        JobWaits jobs = new JobWaits(state, rollout, nowMillis);
-        ReadySteps readySteps = new ReadySteps(state, rollout, jobs, nowMillis);
+        ReadySteps readySteps = new ReadySteps(state, rollout, nowMillis);
         SortedSet<String> withoutStep = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
             if (step.getProgress() == Progress.DONE) {
@@ -131,26 +129,13 @@ public final class StackViews {
                         .ifPresent(warning -> view.addWarnings("service " + step.getServiceName() + ": " + warning));
             }
             if (withoutStep.remove(step.getServiceName()) || ReadySteps.isUnfinished(step)) {
-                List<String> awaited =
-                        step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();
-                Optional<String> job = jobs.blockingJob(step).filter(_ -> awaited.isEmpty());
-                boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
-                StackServiceView.Builder service = viewWithCounts(step.getServiceName());
-                verdict(step).ifPresent(service::setVerdict);
-                lostTime(rollout, step).ifPresent(service::setLostTime);
-                state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched())
-                        .flatMap(changed -> ServingRecords.currentFailure(state, changed))
-                        .ifPresent(service::setFailedRequests);
-                service.addAllDependsOn(step.getDependsOnList())
-                        .setProgress(step.getProgress())
-                        .setGoes(step.getGoes() && ReadySteps.isUnfinished(step) && !mayStay)
-                        .setMessage(job.map(holder -> waitMessage(step, holder)).orElseGet(() -> awaited.isEmpty()
-                                ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::message)
-                                        .orElse("")
-                                : readySteps.describeWait(step, awaited)));
-                if (!service.getMessage().isEmpty()) {
-                    service.getWaitBuilder().setWords(service.getMessage());
+                StackServiceView.Builder service = stepView(rollout, step);
+                if (step.getProgress() == Progress.WAITING) {
+                    readySteps.waitOf(step).ifPresent(wait -> setWait(service.setWaitReason(wait.reason()),
+                            Gate.GATE_UNSPECIFIED, describe(step, wait)));
                 }
+                Optional.ofNullable(statuses.get(step.getServiceName())).filter(status -> !status.message().isEmpty())
+                        .ifPresent(status -> setWait(service, status.gate(), status.message()));
                 state.serviceByName(step.getServiceName())
                         .ifPresent(found -> addProgress(rollout, step, found, service));
                 view.addServices(service);
@@ -165,11 +150,24 @@ public final class StackViews {
         return view.build();
     }
 
+    private StackServiceView.Builder stepView(StackRollout rollout, StackStep step) {
+        StackServiceView.Builder view = viewWithCounts(step.getServiceName());
+        verdict(step).ifPresent(view::setVerdict);
+        lostTime(rollout, step).ifPresent(view::setLostTime);
+        state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched())
+                .flatMap(changed -> ServingRecords.currentFailure(state, changed))
+                .ifPresent(view::setFailedRequests);
+        boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
+        return view.addAllDependsOn(step.getDependsOnList())
+                .setProgress(step.getProgress())
+                .setGoes(step.getGoes() && ReadySteps.isUnfinished(step) && !mayStay);
+    }
+
     private void addProgress(StackRollout rollout, StackStep step, Service service, StackServiceView.Builder view) {
         if (step.getProgress() == Progress.UNDER_WAY && !step.getGoes()) {
             RolloutViews.Brief brief = new RolloutViews(state, nowMillis).brief(service);
             brief.updatedSlots().ifPresent(view::setUpdatedSlots);
-            brief.firstWait().filter(wait -> wait.getGate() != RolloutWait.Gate.PAUSE)
+            brief.firstWait().filter(wait -> wait.getGate() != Gate.PAUSE)
                     .ifPresent(wait -> view.setWait(wait).setMessage(brief.line()));
             new ServiceViews(state).crashedTask(service, nowMillis).ifPresent(view::setCrashedTask);
         }
@@ -197,8 +195,19 @@ public final class StackViews {
                 .flatMap(update -> LostTimes.of(state, update));
     }
 
-    private static String waitMessage(StackStep step, String job) {
-        return "waits for " + (job.equals(step.getServiceName()) ? "its current run" : "job " + job) + " to finish";
+    private static String describe(StackStep step, StepWait wait) {
+        String names = String.join(", ", wait.services());
+        return "waits for " + switch (wait.reason()) {
+            case OTHER_STEPS, WAIT_REASON_UNSPECIFIED, UNRECOGNIZED -> names;
+            case DEPENDENCY_HEALTH -> names + " to pass a regular health check";
+            case DEPENDENT_STOP -> names + " to stop";
+            case RUNNING_JOB ->
+                    (names.equals(step.getServiceName()) ? "its current run" : "job " + names) + " to finish";
+        };
+    }
+
+    private static void setWait(StackServiceView.Builder view, Gate gate, String words) {
+        view.setMessage(words).getWaitBuilder().setGate(gate).setWords(words);
     }
 
     private static StackView.Builder summary(StackRollout rollout) {

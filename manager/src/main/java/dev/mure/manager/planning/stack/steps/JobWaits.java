@@ -34,7 +34,7 @@ public final class JobWaits {
     /** The job that holds back each step, by service name. */
     private final SortedMap<String, String> blockingJobs = new TreeMap<>();
 
-    public JobWaits(ClusterState state, StackRolloutOrBuilder rollout, long nowMillis) {
+    JobWaits(ClusterState state, StackRolloutOrBuilder rollout, long nowMillis) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
         boolean rollback = StackStates.isRollback(rollout);
@@ -60,7 +60,7 @@ public final class JobWaits {
     }
 
     /** Returns the name of the running job that the step must wait for, if any. */
-    public Optional<String> blockingJob(StackStep step) {
+    Optional<String> blockingJob(StackStep step) {
         return Optional.ofNullable(blockingJobs.get(step.getServiceName()));
     }
 

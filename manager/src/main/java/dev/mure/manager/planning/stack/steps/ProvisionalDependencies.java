@@ -78,7 +78,7 @@ final class ProvisionalDependencies {
                 .filter(service -> mustPass(dependency, service) && nowMillis >= UpdatePolicy
                         .of(service, service.getUpdate(), 1).startDeadline(dependency.getClockMillis()))
                 .flatMap(this::failingTask)
-                .map(task -> new StepStatus(StepStatus.Kind.FAILED, SlotName.of(state, task)
+                .map(task -> StepStatus.failed(SlotName.of(state, task)
                         + " passed its health check at first, but is not healthy at its start deadline"));
     }
 

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.StackRolloutOrBuilder;
+import dev.mure.v1.StackServiceView.WaitReason;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import java.util.List;
@@ -14,10 +15,17 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Determines which steps of a stack rollout may start. In a rollback no step waits for its dependencies, because one of
- * them is broken and may recover only after the others are rolled back.
+ * Determines which steps of a stack rollout may start, and why the others wait. In a rollback no step waits for its
+ * dependencies, because one of them is broken and may recover only after the others are rolled back.
  */
 public final class ReadySteps {
+
+    /**
+     * The reason why a step has not started.
+     *
+     * @param services the names of the services that it waits for; at least one
+     */
+    public record StepWait(WaitReason reason, List<String> services) {}
 
     private final ClusterState state;
     private final List<StackStep> steps;
@@ -35,11 +43,11 @@ public final class ReadySteps {
      *
      * @param rollout a rollout whose steps are in {@link StackOrder}
      */
-    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobWaits, long nowMillis) {
+    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, long nowMillis) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
         this.rollback = StackStates.isRollback(rollout);
-        this.jobWaits = jobWaits;
+        this.jobWaits = new JobWaits(state, rollout, nowMillis);
         this.provisional = new ProvisionalDependencies(state, rollout, nowMillis);
         this.stops = new StopsBeforeJobs(state, rollback ? List.of() : steps); // A rollback runs no job.
         this.nowMillis = nowMillis;
@@ -61,22 +69,45 @@ public final class ReadySteps {
         return step.getProgress() == Progress.WAITING || step.getProgress() == Progress.UNDER_WAY;
     }
 
-    /**
-     * Returns the services that the step waits for. An empty list allows the step to start, unless {@link JobWaits}
-     * holds it back.
-     */
-    public List<String> awaitedServices(StackStep step) {
+    public JobWaits jobWaits() {
+        return jobWaits;
+    }
+
+    /** Returns the reason why a waiting step cannot start; empty if it can. */
+    public Optional<StepWait> waitOf(StackStep step) {
+        return waitForServices(step)
+                .or(() -> jobWaits.blockingJob(step).map(job -> new StepWait(WaitReason.RUNNING_JOB, List.of(job))));
+    }
+
+    /** True if the step waits for the named service, and for no other service or job. */
+    public boolean waitsOnlyFor(StackStep step, String service) {
+        return waitForServices(step).filter(wait -> wait.services().equals(List.of(service))).isPresent()
+                && jobWaits.blockingJob(step).isEmpty();
+    }
+
+    private Optional<StepWait> waitForServices(StackStep step) {
         if (rollback && StackRollbackPlan.isUnfinishedJob(state, step)) {
-            return List.of();
+            return Optional.empty();
         }
+        List<String> awaited = awaitedSteps(step);
+        if (!awaited.isEmpty()) {
+            // A step that is done is awaited only while its health is provisional.
+            boolean unfinished = stepsNamed(awaited).anyMatch(ReadySteps::isUnfinished);
+            return Optional
+                    .of(new StepWait(unfinished ? WaitReason.OTHER_STEPS : WaitReason.DEPENDENCY_HEALTH, awaited));
+        }
+        List<String> stopping = step.getGoes() ? List.of() : stops.awaitedBy(step);
+        return stopping.isEmpty() ? Optional.empty() : Optional.of(new StepWait(WaitReason.DEPENDENT_STOP, stopping));
+    }
+
+    private List<String> awaitedSteps(StackStep step) {
         if (!step.getGoes()) {
             // A port is free once its previous owner's step has started; a volume is free once that service's tasks
             // have stopped.
             Stream<String> previousOwners = stepsNamed(step.getTakesOverFromList())
                     .filter(owner -> owner.getGoes() ? isUnfinished(owner) : owner.getProgress() == Progress.WAITING)
                     .map(StackStep::getServiceName);
-            List<String> awaited = Stream.concat(awaitedDependencies(step), previousOwners).distinct().toList();
-            return awaited.isEmpty() ? stops.awaitedBy(step) : awaited;
+            return Stream.concat(awaitedDependencies(step), previousOwners).distinct().toList();
         }
         // A service that is being removed serves as long as possible: until all other steps are done, or until the
         // first step that takes over from it is due.
@@ -89,15 +120,6 @@ public final class ReadySteps {
                                 || other.getDependsOnList().contains(step.getServiceName()))
                         .map(StackStep::getServiceName))
                 .toList();
-    }
-
-    /** Describes the wait for the result of {@link #awaitedServices}. */
-    public String describeWait(StackStep step, List<String> awaited) {
-        if (awaited.equals(stops.awaitedBy(step))) {
-            return "waits for " + String.join(", ", awaited) + " to stop";
-        }
-        return "waits for " + String.join(", ", awaited)
-                + (stepsNamed(awaited).anyMatch(ReadySteps::isUnfinished) ? "" : " to pass a regular health check");
     }
 
     /** Returns the failure of a step if a job has waited for its stop in vain, or a dependent for its health. */

@@ -34,6 +34,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackRollout;
@@ -83,7 +84,7 @@ public final class StepEvaluator {
         rollout.getStepsList().stream().filter(step -> step.getProgress() == Progress.UNDER_WAY)
                 .forEach(step -> statuses.put(step.getServiceName(), evaluator.statusWithDomains(step)));
         if (statuses.values().stream().allMatch(status -> status.kind() == Kind.CRASHING)) {
-            statuses.replaceAll((_, status) -> new StepStatus(Kind.FAILED, status.message(), status.failure()));
+            statuses.replaceAll((_, status) -> StepStatus.failed(status.message(), status.failure()));
         }
         return statuses;
     }
@@ -118,19 +119,19 @@ public final class StepEvaluator {
         String refusal = RefusedDomains.describe(state, service.get());
         String domain = DomainText.address(pending.getFirst()) + (refusal.isEmpty() ? "" : ": " + refusal);
         return nowMillis < policy.progressDeadline(since)
-                ? new StepStatus(Kind.IN_PROGRESS, "taking over " + domain)
-                : new StepStatus(Kind.FAILED, step.getServiceName() + " cannot take over " + domain);
+                ? StepStatus.waiting(Gate.START, "taking over " + domain)
+                : StepStatus.failed(step.getServiceName() + " cannot take over " + domain);
     }
 
     private StepStatus statusOf(StackStep step) {
         if (step.getGoes()) {
-            return hasStopped(step.getServiceName()) ? StepStatus.HEALTHY : new StepStatus(Kind.IN_PROGRESS, "");
+            return hasStopped(step.getServiceName()) ? StepStatus.HEALTHY : StepStatus.ADVANCING;
         }
         Optional<Service> existing = state.serviceByName(step.getServiceName());
         if (existing.isEmpty()) {
             return step.getFilesOnly()
                     ? StepStatus.HEALTHY
-                    : new StepStatus(Kind.FAILED, step.getServiceName() + " was removed meanwhile");
+                    : StepStatus.failed(step.getServiceName() + " was removed meanwhile");
         }
         Service service = existing.get();
         if (service.hasScheduleStatus()) {
@@ -144,7 +145,7 @@ public final class StepEvaluator {
                 .filter(stop -> nowMillis < stop.sinceMillis()
                         + TaskStop.overdueMillis(state, stop.task()));
         if (leaving.isPresent() && fromRollout.filter(status -> status.kind() != Kind.HEALTHY).isEmpty()) {
-            return new StepStatus(Kind.IN_PROGRESS, SlotName.of(state, leaving.get().task()) + " is stopping");
+            return StepStatus.waiting(Gate.OLD_TASK, SlotName.of(state, leaving.get().task()) + " is stopping");
         }
         if (fromRollout.isPresent()) {
             return fromRollout.get();
@@ -195,14 +196,14 @@ public final class StepEvaluator {
         if (rolledBack || RolloutStates.isPausedByFailure(rollout)) {
             // A rollback after a missed deadline has an empty failure.
             return Optional.of(rollout.getFailure().equals(RolloutFailure.getDefaultInstance())
-                    ? new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage())
+                    ? StepStatus.failed(service.getName() + ": " + rollout.getMessage())
                     : failed(Kind.FAILED, service, rollout.getFailure()));
         }
         if (RolloutStates.isPaused(rollout)) {
-            return Optional.of(new StepStatus(Kind.PAUSED, rollout.getMessage()));
+            return Optional.of(StepStatus.of(Kind.PAUSED, Gate.PAUSE, rollout.getMessage()));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            return Optional.of(new StepStatus(Kind.IN_PROGRESS, ""));
+            return Optional.of(StepStatus.ADVANCING);
         }
         return Optional.of(StepStatus.HEALTHY).filter(_ -> rollout.getStartedClockMillis() >= step.getClockMillis());
     }
@@ -210,8 +211,8 @@ public final class StepEvaluator {
     private StepStatus statusFromSlots(StackStep step, Service service) {
         if (RunTimers.hasTimedOut(state, service)) {
             return RunTimers.finalError(state, service)
-                    .map(error -> new StepStatus(Kind.FAILED, service.getName() + ' ' + error))
-                    .orElseGet(() -> new StepStatus(Kind.IN_PROGRESS, "timed out, and is stopping"));
+                    .map(error -> StepStatus.failed(service.getName() + ' ' + error))
+                    .orElseGet(() -> StepStatus.waiting(Gate.OLD_TASK, "timed out, and is stopping"));
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
@@ -227,9 +228,10 @@ public final class StepEvaluator {
         boolean monitoring =
                 !service.hasJob() && !slots.isEmpty() && isUnproven(service) && !(rollback && slots.stream()
                         .flatMap(slot -> slot.desiredTasks().stream()).anyMatch(TaskStates::failsCheck));
-        return allSlotsCreated && !monitoring
-                ? StepStatus.HEALTHY
-                : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being monitored" : "");
+        if (monitoring) {
+            return StepStatus.waiting(Gate.MONITOR, "being monitored");
+        }
+        return allSlotsCreated ? StepStatus.HEALTHY : StepStatus.ADVANCING;
     }
 
     private boolean isUnproven(Service service) {
@@ -263,9 +265,9 @@ public final class StepEvaluator {
         Task task = unfinishedSlots.getFirst().tasks().getLast();
         StopWaits stopWaits = new StopWaits(state);
         String problem = new TaskProblem(state).describeOrError(task);
-        StepStatus status = failure.orElseGet(
-                () -> new StepStatus(Kind.IN_PROGRESS,
-                        problem.isEmpty() ? "" : SlotName.of(state, task) + ": " + problem));
+        StepStatus status = failure.orElse(problem.isEmpty()
+                ? StepStatus.ADVANCING
+                : StepStatus.waiting(Gate.START, SlotName.of(state, task) + ": " + problem));
         long since = Math.max(step.getClockMillis(), service.hasJob() ? lastActiveMillis(slots) : 0);
         List<Task> waiting = unfinishedSlots.stream().flatMap(slot -> slot.desiredTasks().stream()).toList();
         since = Math.max(since, new MoveFence(state).lastMovingMillis(waiting, nowMillis).orElse(0L));
@@ -279,7 +281,7 @@ public final class StepEvaluator {
         if (nowMillis < deadline || status.kind() == Kind.FAILED) {
             return status;
         }
-        return new StepStatus(Kind.FAILED,
+        return StepStatus.failed(
                 service.getName() + " does not run after " + GoDuration.formatRemaining(nowMillis - since)
                         + (status.message().isEmpty() ? "" : ": " + status.message()),
                 status.failure());
@@ -334,9 +336,10 @@ public final class StepEvaluator {
     }
 
     private StepStatus failed(Kind kind, Service service, RolloutFailure failure) {
-        return new StepStatus(kind, service.getName() + (Verdicts.isVerdict(failure) ? "" : "." + failure.getSlot())
-                + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName()) + ": " + describe(failure),
-                Optional.of(failure));
+        String message = service.getName() + (Verdicts.isVerdict(failure) ? "" : "." + failure.getSlot())
+                + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName()) + ": " + describe(failure);
+        return new StepStatus(kind, kind == Kind.FAILED ? Gate.GIVEN_UP : Gate.START, message, Optional.of(failure),
+                false);
     }
 
     /** Includes the remedy for a set-up container, because a rollback may leave no service to explain. */

@@ -1,16 +1,18 @@
 package dev.mure.manager.planning.stack.steps;
 
 import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.RolloutWait.Gate;
 import java.util.Optional;
 
 /**
  * The progress of one service in a stack rollout.
  *
+ * @param gate the kind of condition that the message names
  * @param message the reason why the service is waiting or has failed; empty otherwise
  * @param failure the failure report with the task's last output; empty unless a task failed
  * @param aborted true if the step has failed only because a user has rolled its service back
  */
-public record StepStatus(Kind kind, String message, Optional<RolloutFailure> failure, boolean aborted) {
+public record StepStatus(Kind kind, Gate gate, String message, Optional<RolloutFailure> failure, boolean aborted) {
 
     /** The state of the step. */
     public enum Kind {
@@ -21,17 +23,27 @@ public record StepStatus(Kind kind, String message, Optional<RolloutFailure> fai
         CRASHING, HEALTHY, FAILED
     }
 
-    static final StepStatus HEALTHY = new StepStatus(Kind.HEALTHY, "");
+    static final StepStatus HEALTHY = of(Kind.HEALTHY, Gate.GATE_UNSPECIFIED, "");
+    /** The service's tasks are being created, replaced or removed, and nothing holds them up. */
+    static final StepStatus ADVANCING = waiting(Gate.GATE_UNSPECIFIED, "");
 
-    public StepStatus(Kind kind, String message) {
-        this(kind, message, Optional.empty());
+    static StepStatus of(Kind kind, Gate gate, String message) {
+        return new StepStatus(kind, gate, message, Optional.empty(), false);
     }
 
-    public StepStatus(Kind kind, String message, Optional<RolloutFailure> failure) {
-        this(kind, message, failure, false);
+    static StepStatus waiting(Gate gate, String message) {
+        return of(Kind.IN_PROGRESS, gate, message);
+    }
+
+    public static StepStatus failed(String message) {
+        return failed(message, Optional.empty());
+    }
+
+    static StepStatus failed(String message, Optional<RolloutFailure> failure) {
+        return new StepStatus(Kind.FAILED, Gate.GIVEN_UP, message, failure, false);
     }
 
     static StepStatus aborted(String message) {
-        return new StepStatus(Kind.FAILED, message, Optional.empty(), true);
+        return new StepStatus(Kind.FAILED, Gate.GIVEN_UP, message, Optional.empty(), true);
     }
 }

@@ -74,7 +74,7 @@ public final class StopsBeforeJobs {
         UpdatePolicy policy = UpdatePolicy.of(service, SpecDefaults.complete(service.getUpdate()), 1);
         return state.tasksOfService(service.getId()).stream().flatMap(task -> TaskStop.of(state, task).stream())
                 .filter(stop -> nowMillis >= policy.progressDeadline(stop.killAtMillis())).findFirst()
-                .map(stop -> new StepStatus(StepStatus.Kind.FAILED,
+                .map(stop -> StepStatus.failed(
                         SlotName.of(state, stop.task()) + " does not stop, so the jobs that it depends on cannot run"));
     }
 

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-testing</artifactId>
   <name>Mure :: testing</name>
-  <description>Shared test support: the fuzzer, the lookup of third-party programs, and Awaitility with its settings. Not shipped.</description>
+  <description>Shared test support: the fuzzer, stored samples, the lookup of third-party programs, and Awaitility with its settings. Not shipped.</description>
 
   <dependencies>
     <dependency>

@@ -2,6 +2,7 @@ package dev.mure.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.TextFormat;
 import dev.mure.agent.images.pushed.FakeImageLoader;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.logs.SavedLogs;
@@ -9,36 +10,40 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.storage.FormerNodesFile;
+import dev.mure.node.DataDirectory;
+import dev.mure.testing.StoredSamples;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.v1.ListSavedLogs;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.SavedLog;
 import io.grpc.inprocess.InProcessChannelBuilder;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that the on-disk data of released agent versions can be read in full. The samples were created by the
- * {@code store} scripts in the manager's tests.
+ * Checks that the on-disk data of released agent versions can be read in full. The samples come from
+ * {@code integration-tests/store-samples}, and from the {@code store} scripts in the manager's tests.
  */
-public class AgentStoredFormatsTest {
+class AgentStoredFormatsTest {
 
     private static final String CLUSTER = "3165lt8dfk0kzo4o070kikeka";
     private static final String NODE = "z5tev639d1zdwn2fgqm57p850";
@@ -46,9 +51,36 @@ public class AgentStoredFormatsTest {
     @TempDir
     Path directory;
 
+    @ParameterizedTest
+    @MethodSource("dev.mure.testing.StoredSamples#baselines")
+    void theDirectoryOfABaselineHasTheExpectedContent(String name) throws Exception {
+        StoredSamples.unpack(name + ".zip", directory);
+        Path state = directory.resolve("agent");
+        NodeIdentity node = new CredentialFile(DataDirectory.open(directory)).read().orElseThrow().identity();
+        List<String> lines = new ArrayList<>(List.of("node " + node.nodeId()));
+        try (ClusterFile file = ClusterFile.open(state);
+                ProcessRuntime runtime = new ProcessRuntime(directory, state.resolve("process"), "test");
+                SavedLogs logs = SavedLogs.open(state, runtime.access(), InstantSource.system())) {
+            ClusterRecord record = file.record();
+            lines.add("cluster " + record.clusterId() + ", epoch " + record.epoch() + ", index " + record.index()
+                    + ", leadership " + record.leadershipId() + ", managers " + record.managers());
+            for (ExistingContainer task : runtime.listContainers(new NodeScope(node.clusterId(), node.nodeId()))
+                    .stream().sorted(Comparator.comparing(found -> found.container().taskId())).toList()) {
+                lines.add("task " + task.container().taskId() + ": " + describe(task.state()));
+                runtime.access().readLog(task.container(), LogPart.getDefaultInstance(), printTo(lines));
+            }
+            for (SavedLog saved : logs.list(ListSavedLogs.newBuilder().addAllServiceIds(logs.serviceIds()).build())
+                    .getLogsList().stream().sorted(Comparator.comparing(SavedLog::getTaskId)).toList()) {
+                lines.add("saved log " + TextFormat.printer().emittingSingleLine(true).printToString(saved).strip());
+                logs.read(saved.getTaskId(), LogPart.getDefaultInstance(), printTo(lines));
+            }
+        }
+        StoredSamples.assertText(name, lines);
+    }
+
     @Test
     void opensAnAgentDirectoryOfFormat1() throws Exception {
-        unpack("format-1.zip", directory);
+        StoredSamples.unpack("format-1.zip", directory);
         try (ClusterFile file = ClusterFile.open(directory.resolve("agent"))) {
             assertThat(file.record()).returns(CLUSTER, ClusterRecord::clusterId)
                     .returns(List.of("127.73.7.1:17370"), ClusterRecord::managers);
@@ -65,9 +97,8 @@ public class AgentStoredFormatsTest {
     @Test
     void readsTheServiceIdOfAPlainProcess() throws Exception {
         String task = "3xrwed453uqnekwjebbusfn3s";
-        try (InputStream in = AgentStoredFormatsTest.class.getResourceAsStream("/stored/service-id.plan.json")) {
-            Files.copy(Objects.requireNonNull(in), Files.createDirectory(directory.resolve(task)).resolve("plan.json"));
-        }
+        Files.copy(StoredSamples.path("service-id.plan.json"),
+                Files.createDirectory(directory.resolve(task)).resolve("plan.json"));
         try (ProcessRuntime runtime = new ProcessRuntime(directory, directory, "test")) {
             assertThat(runtime.access().identifyLog(new ContainerRef(task, task))).map(SavedLog::getServiceId)
                     .contains("ssqbbq0ftm1e9zc1lrke3ifqb");
@@ -76,15 +107,13 @@ public class AgentStoredFormatsTest {
 
     @Test
     void readsTheFormerNodes() throws Exception {
-        try (InputStream in = AgentStoredFormatsTest.class.getResourceAsStream("/stored/former-nodes")) {
-            Files.copy(Objects.requireNonNull(in), directory.resolve("former-nodes"));
-        }
+        Files.copy(StoredSamples.path("former-nodes"), directory.resolve("former-nodes"));
         assertThat(new FormerNodesFile(directory).read()).containsExactly("jm8m4uvbmdkbjma10pr1m9is0", NODE);
     }
 
     @Test
     void opensAnImageStoreOfFormat1() throws Exception {
-        unpack("pushed-images-1.zip", directory);
+        StoredSamples.unpack("pushed-images-1.zip", directory);
         try (PushedImageStore images = new PushedImageStore(directory, Optional.of(new FakeImageLoader()))) {
             images.start(address -> InProcessChannelBuilder.forName(address).build(), Set::of);
 
@@ -95,7 +124,7 @@ public class AgentStoredFormatsTest {
 
     @Test
     void opensTheHistoryPositionAndTheMeshKeyOfLevel14() throws Exception {
-        unpack("level-14.zip", directory);
+        StoredSamples.unpack("level-14.zip", directory);
         Path state = directory.resolve("agent");
 
         try (ClusterFile file = ClusterFile.open(state)) {
@@ -108,7 +137,7 @@ public class AgentStoredFormatsTest {
     @ParameterizedTest
     @ValueSource(strings = {"failed-task-logs-1.zip", "task-logs-2.zip"})
     void readsSavedLogs(String sample) throws Exception {
-        unpack(sample, directory);
+        StoredSamples.unpack(sample, directory);
         List<LogLine> lines = new ArrayList<>();
         try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("process"), "test");
                 SavedLogs logs = SavedLogs.open(directory, runtime.access(),
@@ -121,18 +150,14 @@ public class AgentStoredFormatsTest {
                 .containsExactly("1798572000.1 false started\n", "1798572000.2 true out of cheese\n");
     }
 
-    public static void unpack(String name, Path directory) throws IOException {
-        try (InputStream in =
-                Objects.requireNonNull(AgentStoredFormatsTest.class.getResourceAsStream("/stored/" + name));
-                ZipInputStream zip = new ZipInputStream(in)) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path target = directory.resolve(entry.getName());
-                if (entry.isDirectory()) {
-                    Files.createDirectories(target);
-                } else {
-                    Files.write(target, zip.readAllBytes());
-                }
-            }
-        }
+    private static String describe(ContainerState state) {
+        return state instanceof ContainerState.Exited exited
+                ? "exited with " + exited.code()
+                : state.getClass().getSimpleName().toLowerCase(Locale.ROOT);
+    }
+
+    private static LogSink printTo(List<String> lines) {
+        return batch -> batch.getLinesList().forEach(line -> lines.add(
+                (line.getErrorOutput() ? "  stderr: " : "  stdout: ") + line.getText().toStringUtf8().strip()));
     }
 }

@@ -3,7 +3,6 @@ package dev.mure.agent.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.AgentStoredFormatsTest;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.DiskMonitor;
@@ -13,6 +12,7 @@ import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.task.HookRecord.Phase;
 import dev.mure.features.ProtoTime;
+import dev.mure.testing.StoredSamples;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.FailedHook;
 import dev.mure.v1.LifecycleHook;
@@ -212,7 +212,7 @@ class PreStopHooksTest implements StatusSink {
 
     @Test
     void readsFormat2() throws Exception {
-        AgentStoredFormatsTest.unpack("stops-2.zip", state);
+        StoredSamples.unpack("stops-2.zip", state);
         StopRecords records = records();
 
         assertThat(List.of("a", "b", "c")).map(task -> (HookRecord) records.progress(task).orElseThrow())

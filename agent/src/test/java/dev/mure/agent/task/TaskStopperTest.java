@@ -3,7 +3,6 @@ package dev.mure.agent.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.AgentStoredFormatsTest;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
@@ -13,6 +12,7 @@ import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.StopSignal.Disposition;
 import dev.mure.agent.task.StopRecord.Phase;
 import dev.mure.features.ProtoTime;
+import dev.mure.testing.StoredSamples;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.FailureKind;
@@ -196,7 +196,7 @@ class TaskStopperTest extends SupervisionTestBase {
 
     @Test
     void readsFormat1AndDeletesTheRecordsOfMissingContainers() throws Exception {
-        AgentStoredFormatsTest.unpack("stops-1.zip", state);
+        StoredSamples.unpack("stops-1.zip", state);
         StopRecords records = stopRecords();
         assertThat(List.of("a", "b", "c", "d")).map(task -> records.get(task).orElseThrow())
                 .allMatch(record -> record.age().toSeconds() > 0)

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
-import dev.mure.agent.AgentStoredFormatsTest;
 import dev.mure.agent.runtime.VolumeMarker;
 import dev.mure.agent.runtime.VolumeMarker.State;
+import dev.mure.testing.StoredSamples;
 import dev.mure.v1.BackupRepository;
 import dev.mure.v1.ExtractOrder;
 import dev.mure.v1.VolumeSnapshot;
@@ -26,7 +26,7 @@ class VolumeStoredFormatsTest extends VolumeTestBase {
 
     @BeforeEach
     void unpack() throws Exception {
-        AgentStoredFormatsTest.unpack("volumes-1.zip", directory);
+        StoredSamples.unpack("volumes-1.zip", directory);
     }
 
     @Test
@@ -53,7 +53,7 @@ class VolumeStoredFormatsTest extends VolumeTestBase {
     @Test
     void listsTheSuccessorOfARepositoryWithItsTags() throws Exception {
         require(InstalledTool.restic(searchPath).problem());
-        AgentStoredFormatsTest.unpack("successor.zip", directory);
+        StoredSamples.unpack("successor.zip", directory);
 
         assertThat(ResticTestBase.list(node("target"), ResticTestBase.LOCAL.toBuilder().setNumber(1).build())
                 .getSnapshotsListed().getSnapshotsList()).singleElement()

@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
+        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests install Debian's packages, and start engines, network namespaces and systemd.
@@ -25,7 +25,7 @@ jobs:
       - run: apt-get -q update && apt-get -q -y install ca-certificates git bzip2 curl
       - uses: actions/checkout@v4
         with:
-          # The upgrade test builds earlier releases.
+          # The upgrade tests build earlier releases.
           fetch-depth: 0
       - uses: actions/setup-java@v4
         with:

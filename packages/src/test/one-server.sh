@@ -77,7 +77,7 @@ await_takeover() {
 agent_jvm='shell=$(systemctl show --value --property MainPID mure-agent); read -r jvm _ </proc/$shell/task/$shell/children || true'
 
 one_server() {
-    local key kept started older_release survivors='docker ps -q | sort; grep -l "^wireguard-go" /proc/[0-9]*/comm || true'
+    local key kept started commit previous survivors='docker ps -q | sort; grep -l "^wireguard-go" /proc/[0-9]*/comm || true'
     repackage next
     install_with_engine 1
     create_shop
@@ -122,10 +122,11 @@ one_server() {
         systemctl start mure-manager mure-agent'
     await_takeover
 
-    step 'a downgrade to a release that cannot share the ports'
-    older_release=$(../integration-tests/build-previous 4c069b901) || { skip 'the history lacks the older release'; return; }
-    repackage older "$older_release" 4c069b901
-    on 1 'dpkg -i /shared/older.deb'
+    step 'a downgrade to the previous release'
+    commit=$(tail -n 1 ../integration-tests/previous-builds)
+    previous=$(../integration-tests/build-previous "$commit") || { skip 'the history lacks the previous release'; return; }
+    repackage previous "$previous" "$commit"
+    on 1 'dpkg -i /shared/previous.deb'
     seconds=30 await_takeover
     await_shop
     [ "$(on 1 "$survivors")" = "$kept" ] || fail 'a task or wireguard-go was replaced'

@@ -49,7 +49,7 @@ final class CommitBenchmark implements Benchmark {
         if (options.has("--previous")) {
             BenchMain.progress("The same with the previous release");
             JsonObject previous = new JsonObject();
-            measureMure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), throughLeader, clients,
+            measureMure(PreviousVersion.distribution(PreviousVersion.commit()), throughLeader, clients,
                     duration, warmUp, previous);
             json.add("previous", previous);
         }

@@ -106,7 +106,7 @@ final class FailoverBenchmark implements Benchmark {
         sample(Distribution.ofThisBuild(), agents, kills(options), factory).describe(json);
         if (options.has("--previous")) {
             BenchMain.progress("The same with the previous release");
-            Distribution previous = PreviousVersion.distribution(PreviousVersion.commits().getLast());
+            Distribution previous = PreviousVersion.distribution(PreviousVersion.commit());
             sample(previous, agents, kills(options), factory).describe(json, "previous_");
         }
         return json;

@@ -91,7 +91,7 @@ final class FleetBenchmark implements Benchmark {
         if (options.has("--previous")) {
             BenchMain.progress("The same with the managers of the previous release");
             JsonObject previous = new JsonObject();
-            measure(PreviousVersion.distribution(PreviousVersion.commits().getLast()), workload, scenario, options,
+            measure(PreviousVersion.distribution(PreviousVersion.commit()), workload, scenario, options,
                     previous);
             json.add("previous", previous);
         }

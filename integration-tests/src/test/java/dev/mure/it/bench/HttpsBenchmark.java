@@ -92,7 +92,7 @@ final class HttpsBenchmark implements Benchmark {
         List<Process> peers = new ArrayList<>();
         try (ClusterHarness cluster = startCluster(Distribution.ofThisBuild());
                 ClusterHarness previous = options.has("--previous")
-                        ? startCluster(PreviousVersion.distribution(PreviousVersion.commits().getLast()))
+                        ? startCluster(PreviousVersion.distribution(PreviousVersion.commit()))
                         : null) {
             Path credentials = createCredentials(cluster.directory());
             int backendPort = FreePorts.next();

@@ -12,7 +12,6 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -24,9 +23,13 @@ public final class PreviousVersion {
 
     private PreviousVersion() {}
 
-    /** Returns the releases in the file {@code previous-builds}, oldest first. */
-    public static List<String> commits() throws IOException {
-        return Files.readAllLines(Path.of("previous-builds"));
+    /** Returns the commit of the previous release. */
+    public static String commit() {
+        try {
+            return Files.readAllLines(Path.of("previous-builds")).getLast();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /**

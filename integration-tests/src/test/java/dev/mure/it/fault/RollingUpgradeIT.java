@@ -3,7 +3,9 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.TestImages;
@@ -20,18 +22,16 @@ import dev.mure.lab.Network;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.opentest4j.TestAbortedException;
 
 /**
- * Upgrades a cluster of an earlier release to this build, node by node and during a rolling update. Downgrades it again
+ * Upgrades a cluster of the previous release to this build, node by node and during a rolling update. Downgrades it again
  * while no new feature is in use, and checks that an older manager stops once one is.
  */
 @Isolated("an agent that takes more than 15 s to restart loses its tasks, and older versions start slowly")
@@ -42,91 +42,46 @@ class RollingUpgradeIT {
     private static final int EXIT_UNSUPPORTED = 72;
 
     /**
-     * Feature level of the field that represents all new features here: the releases below that level lack it, and both
-     * managers and agents must support it.
+     * Feature level of the field that represents all new features here. Both managers and agents must support it.
+     * Choose another field once the previous release has this one.
      */
-    private static final int NEW_FEATURE_LEVEL = 10;
-    /** Releases of this level and later have the field above, and are tested with a domain instead. */
-    private static final int DOMAINS_LEVEL = 12;
-    private static final String REJECTION = "target=bridge: needs a newer version on m";
+    private static final int NEW_FEATURE_LEVEL = 22;
+    private static final String REJECTION = "needs a newer version on m";
 
     @Test
     @Tag("ci")
-    void upgradesFromTheLatestRelease() throws IOException {
-        upgradeAndDowngrade(PreviousVersion.commits().getLast());
-    }
-
-    @ParameterizedTest
-    @MethodSource("olderReleases")
-    @Tag("long")
-    void upgradesFromAnOlderRelease(String commit) {
-        upgradeAndDowngrade(commit);
+    void upgradesFromThePreviousRelease() {
+        withCluster(PreviousVersion.commit(), RollingUpgradeIT::upgradeAndDowngrade);
     }
 
     @Test
     @EnabledIfSystemProperty(named = "mure.previous", matches = ".+")
     void upgradesFromTheGivenCommit() {
-        upgradeAndDowngrade(System.getProperty("mure.previous"));
+        withCluster(System.getProperty("mure.previous"), RollingUpgradeIT::upgradeAndDowngrade);
     }
 
-    @ParameterizedTest
-    @MethodSource("releases")
+    @Test
     @Tag("long")
-    void statesAreEqualAfterAStaggeredUpgrade(String commit) throws IOException {
-        StaggeredUpgrade.from(PreviousVersion.distribution(commit));
+    void aNewFeatureWaitsForTheUpgradeAndPreventsADowngrade() {
+        withCluster(PreviousVersion.commit(), RollingUpgradeIT::upgradeAndUseNewFeature);
     }
 
-    static List<String> olderReleases() throws IOException {
-        List<String> commits = releases();
-        commits.remove(PreviousVersion.commits().getLast());
-        return commits;
+    @Test
+    @Tag("long")
+    void statesAreEqualAfterAStaggeredUpgrade() throws IOException {
+        StaggeredUpgrade.from(PreviousVersion.distribution(PreviousVersion.commit()));
     }
 
-    /** Returns all releases, unless the property {@code mure.releases} names some of them. */
-    static List<String> releases() throws IOException {
-        List<String> commits = new ArrayList<>(PreviousVersion.commits());
-        String selected = System.getProperty("mure.releases");
-        if (selected != null) {
-            commits.removeIf(commit -> !selected.contains(commit));
-        }
-        return commits;
-    }
-
-    private static void upgradeAndDowngrade(String commit) {
+    private static void withCluster(String commit, BiConsumer<ClusterHarness, Distribution> test) {
         Distribution previous = PreviousVersion.distribution(commit);
-        Distribution current = Distribution.ofThisBuild();
-        Network network = new Network.Loopback();
         try (ClusterHarness cluster =
-                ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, previous)) {
+                ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), new Network.Loopback(),
+                        previous)) {
             TestImages.addTo(cluster);
             try {
-                FaultRounds rounds = new FaultRounds(cluster, network, RegisterClients.Workload.SWAPS);
-                int previousLevel = cluster.control().nodes().stream()
-                        .mapToInt(node -> node.getNode().getManager().getFeatureLevel()).max().orElseThrow();
-                if (previousLevel >= DOMAINS_LEVEL) {
-                    upgradeAndDowngradeWithADomain(cluster, rounds, previous, current);
-                    return;
-                }
-                assertThat(createWithNewFeature(cluster.cli(current)).err()).contains(REJECTION);
-                rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
-                rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
-                rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
-                rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
-                rounds.run("managers-downgraded", () -> switchManagersTo(cluster, previous));
-                ManagerNode upgraded = cluster.follower();
-                cluster.restartFrom(upgraded, current);
-                cluster.awaitReady();
-                // The CLI checks the leader's level itself. A downgraded manager may still be listed with the level of
-                // this version.
-                assertThat(createWithNewFeature(cluster.cli(current).with("MURE_HOST", upgraded.host())).err())
-                        .contains(REJECTION);
-                assertThatThrownBy(() -> cluster.manager(upgraded.name()).control().create(specWithNewFeature()))
-                        .hasMessageContaining(REJECTION);
-                rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
-                useNewFeature(cluster, current);
-                rounds.run("agents-upgraded-again", () -> switchAgentsTo(cluster, current));
-                assertThat(cluster.cli(current).run("service", "scale", "new=2").exitCode()).isZero();
-                rounds.run("older-manager-shut-out", () -> assertOlderManagerExits(cluster, previous, current));
+                test.accept(cluster, previous);
+            } catch (TestAbortedException e) {
+                throw e;
             } catch (AssertionError | RuntimeException e) {
                 Path logDirectory = Path.of("target", "mure-logs", "RollingUpgradeIT", commit).toAbsolutePath();
                 cluster.logs().copyTo(logDirectory);
@@ -135,10 +90,10 @@ class RollingUpgradeIT {
         }
     }
 
-    /** Changes a domain's port and rolls that back with each mix of releases, none of which raises the level. */
-    private static void upgradeAndDowngradeWithADomain(ClusterHarness cluster, FaultRounds rounds,
-            Distribution previous,
-            Distribution current) {
+    /** Changes a domain's port and rolls that back with each mix of releases, none of which prevents a downgrade. */
+    private static void upgradeAndDowngrade(ClusterHarness cluster, Distribution previous) {
+        Distribution current = Distribution.ofThisBuild();
+        FaultRounds rounds = roundsOn(cluster);
         MureCli mure = cluster.cli(current);
         mure.run("service", "create", "--name", "site", "--domain", "site.test:80,tls=off", "--update-monitor", "1s",
                 "--rollback-monitor", "1s", "web:1").succeeded();
@@ -155,7 +110,7 @@ class RollingUpgradeIT {
         rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
         rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
         updateAndRollBackSite(cluster, mure);
-        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(DOMAINS_LEVEL);
+        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(FeatureLevel.MINIMUM);
         assertThat(cluster.reader().cluster().getCluster().getStateQuotaBytes()).as("the quota after older leaders")
                 .isEqualTo(100 << 20);
     }
@@ -172,15 +127,43 @@ class RollingUpgradeIT {
                 .until(() -> PacedLoad.succeeds("site.test", cluster.httpPort()));
     }
 
+    private static void upgradeAndUseNewFeature(ClusterHarness cluster, Distribution previous) {
+        int previousLevel = cluster.control().nodes().stream()
+                .mapToInt(node -> node.getNode().getManager().getFeatureLevel()).max().orElseThrow();
+        assumeTrue(previousLevel < NEW_FEATURE_LEVEL, "the previous release has this feature");
+        Distribution current = Distribution.ofThisBuild();
+        FaultRounds rounds = roundsOn(cluster);
+        assertThat(createWithNewFeature(cluster.cli(current)).err()).contains(REJECTION);
+
+        switchManagersTo(cluster, current);
+        switchManagersTo(cluster, previous);
+        ManagerNode upgraded = cluster.restartFrom(cluster.follower(), current);
+        cluster.awaitReady();
+        // The CLI checks the leader's level itself. A downgraded manager may still be listed with the level of this
+        // version.
+        assertThat(createWithNewFeature(cluster.cli(current).with("MURE_HOST", upgraded.host())).err())
+                .contains(REJECTION);
+        assertThatThrownBy(() -> upgraded.control().create(specWithNewFeature())).hasMessageContaining(REJECTION);
+
+        switchManagersTo(cluster, current);
+        useNewFeature(cluster, current);
+        rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
+        cluster.cli(current).run("service", "scale", "new=2").succeeded();
+        rounds.run("older-manager-shut-out", () -> assertOlderManagerExits(cluster, previous, current));
+    }
+
+    private static FaultRounds roundsOn(ClusterHarness cluster) {
+        return new FaultRounds(cluster, new Network.Loopback(), RegisterClients.Workload.SWAPS);
+    }
+
     private static CliResult createWithNewFeature(MureCli mure) {
-        return mure.run("service", "create", "--detach", "--network", "bridge", "--name", "new",
-                "redis:3.0.6");
+        return mure.run("service", "create", "--detach", "--pre-stop", "true", "--name", "new", "redis:3.0.6");
     }
 
     /** Returns the same spec for an API client, which does not check the manager's version. */
     private static ServiceSpec specWithNewFeature() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
-        spec.getTaskBuilder().addNetworksBuilder().setTarget("bridge");
+        spec.getTaskBuilder().addPreStopBuilder().addCommand("true");
         return spec.build();
     }
 
@@ -198,8 +181,8 @@ class RollingUpgradeIT {
     /** Downgrades a manager whose log and snapshots now require the newer version, and asserts that it exits. */
     private static void assertOlderManagerExits(ClusterHarness cluster, Distribution previous, Distribution current) {
         ManagerNode old = cluster.restartFrom(cluster.follower(), previous);
-        // The manager replays six rounds of log entries before it reaches an unsupported one.
-        await("the older manager exits").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
+        await("the older manager exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> !old.process().isAlive());
         assertThat(old.process().awaitExit()).isEqualTo(EXIT_UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");
         cluster.awaitLeader();

@@ -46,7 +46,7 @@ final class CommandOperations {
     private CommandOperations() {}
 
     static void measure(Report report) throws IOException {
-        Distribution release = PreviousVersion.distribution(PreviousVersion.commits().getLast());
+        Distribution release = PreviousVersion.distribution(PreviousVersion.commit());
         try (ClusterHarness mure = start(Distribution.ofThisBuild()); ClusterHarness previous = start(release)) {
             String list = "for i in $(seq " + LIST_RUNS + "); do %s service ls | cut -c 13-; done";
             report.add("service_ls_" + LIST_RUNS + "_times", contest(mure, previous, list.formatted("mure")));

@@ -4,10 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import dev.mure.manager.planning.notifications.NotificationQueue;
+import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Notification;
 import dev.mure.v1.Receiver;
+import dev.mure.v1.Transaction;
 import dev.mure.v1.Urgency;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
@@ -22,7 +27,25 @@ class WebhookRequestTest {
 
     private WebhookRequest render(Receiver.Format format, boolean output, long dropped) {
         return WebhookRequest.of(Receiver.newBuilder().setFormat(format).setIncludeOutput(output).build(),
-                Notification.newBuilder().setId("m1").setContent(content).build(), "c1", dropped);
+                queued(queue()), "c1", dropped);
+    }
+
+    private Notification notification() {
+        return Notification.newBuilder().setId("m1").setContent(content).build();
+    }
+
+    /** Returns the state after the log entry with which a leader of any release queues the notification. */
+    private ClusterState queue() {
+        return Applier.applyAhead(ClusterState.empty(),
+                Transaction.newBuilder().addMutations(NotificationQueue.append(notification())).build()).state();
+    }
+
+    private static Notification queued(ClusterState state) {
+        return state.objects(KindCase.NOTIFICATION).getFirst().getNotification();
+    }
+
+    private static String bodyWithoutOutput(Notification notification) {
+        return WebhookRequest.of(Receiver.getDefaultInstance(), notification, "c1", 0).body();
     }
 
     private String slackText() {
@@ -46,6 +69,34 @@ class WebhookRequestTest {
     void includesOutputOnlyOnRequest(Receiver.Format format) {
         assertThat(render(format, false, 0).body()).doesNotContain("password").contains("mure service logs web", "m1");
         assertThat(render(format, true, 0).body()).contains("password=1", "password=2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"run 3 failed: task: unhealthy container: password=1 on n1",
+        "service web: paused: web.1 failed on node n1: task: unhealthy container: password=1",
+        "task: unhealthy container: password=1; during rollback: task: unhealthy container: password=3",
+        "rolled back: task: unhealthy container: password…"})
+    void omitsTheOutputInAQuotedError(String text) {
+        content.setSummary(text).addDetails(text);
+
+        assertThat(render(Receiver.Format.JSON, false, 0).body()).doesNotContain("password")
+                .contains("task: unhealthy container");
+        assertThat(render(Receiver.Format.JSON, true, 0).body()).contains(text);
+    }
+
+    /** The previous release reads the same snapshot, and finds the output in the text. */
+    @Test
+    void aSnapshotHasOnlyTheFullContent() {
+        ClusterState state = queue();
+        ClusterState restored = ClusterState.restore(state.snapshotHeader().build(), state.records().iterator());
+
+        assertThat(state.records()).map(record -> record.getNamed().getNotification()).containsExactly(notification());
+        assertThat(bodyWithoutOutput(queued(restored))).doesNotContain("password").contains("unhealthy container");
+    }
+
+    @Test
+    void aNotificationThatWasNeverQueuedRevealsNothing() {
+        assertThat(bodyWithoutOutput(notification())).doesNotContain("password");
     }
 
     @ParameterizedTest

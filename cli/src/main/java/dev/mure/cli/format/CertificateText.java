@@ -28,11 +28,20 @@ public final class CertificateText {
 
     /** Returns a text such as {@code in 2 months} or {@code expired 3 days ago}; empty without a certificate. */
     public static String expiry(DomainView view, Instant now) {
+        return expiry(view, now, "");
+    }
+
+    /** Like {@link #expiry}, for a place without a heading: {@code expires in 2 months}. */
+    public static String expiryWithVerb(DomainView view, Instant now) {
+        return expiry(view, now, "expires ");
+    }
+
+    private static String expiry(DomainView view, Instant now, String verb) {
         if (!view.getCertificate().hasNotAfter()) {
             return "";
         }
         Duration elapsed = DockerText.since(view.getCertificate().getNotAfter(), now);
-        return elapsed.isNegative() ? in(elapsed.negated()) : "expired " + HumanDuration.ago(elapsed);
+        return elapsed.isNegative() ? verb + in(elapsed.negated()) : "expired " + HumanDuration.ago(elapsed);
     }
 
     /** Returns a text such as {@code in 5 minutes} or {@code now}; empty if no attempt is scheduled. */

@@ -145,7 +145,7 @@ public enum BackupSetting {
             }
         }
         if (options.length != values.size() || !values.keySet().equals(Set.of("s3", "credentials", "password"))) {
-            throw new InvalidSpecException(subject + ": write " + CLUSTER + ", or " + S3_NOTATION
+            throw new InvalidSpecException(subject, "write " + CLUSTER + ", or " + S3_NOTATION
                     + " with the names of two secrets");
         }
         return BackupDestination.newBuilder()
@@ -167,7 +167,7 @@ public enum BackupSetting {
         for (String item : text.split(",", -1)) {
             Matcher count = COUNT.matcher(item.strip());
             if (!count.matches()) {
-                throw new InvalidSpecException(key + ": " + SpecValidation.quote(item)
+                throw new InvalidSpecException(key, SpecValidation.quote(item)
                         + " is not valid: write counts for last, hourly, daily, weekly or monthly, such as"
                         + " last=6,daily=7");
             }
@@ -184,8 +184,7 @@ public enum BackupSetting {
 
     private boolean parseBoolean(String text) throws InvalidSpecException {
         if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
-            throw new InvalidSpecException(
-                    key + ": " + SpecValidation.quote(text) + " is not valid: write true or false");
+            throw new InvalidSpecException(key, SpecValidation.quote(text) + " is not valid: write true or false");
         }
         return Boolean.parseBoolean(text);
     }
@@ -195,7 +194,7 @@ public enum BackupSetting {
             return GoDuration.parse(text);
         } catch (IllegalArgumentException e) {
             throw new InvalidSpecException(
-                    key + ": " + SpecValidation.quote(text) + " is not valid: write " + GoDuration.EXPECTED);
+                    key, SpecValidation.quote(text) + " is not valid: write " + GoDuration.EXPECTED);
         }
     }
 }

@@ -8,7 +8,20 @@ public final class InvalidSpecException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
+    private final String text;
+
     public InvalidSpecException(String message) {
-        super(message);
+        this("", message);
+    }
+
+    /** @param subject the setting, with which the message begins; empty if the text names it */
+    public InvalidSpecException(String subject, String text) {
+        super(subject.isEmpty() ? text : subject + ": " + text);
+        this.text = text;
+    }
+
+    /** Returns the message without its subject. */
+    public String text() {
+        return text;
     }
 }

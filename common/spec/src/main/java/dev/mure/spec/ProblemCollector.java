@@ -46,7 +46,7 @@ final class ProblemCollector {
     static void enforce(Consumer<ProblemCollector> checks) throws InvalidSpecException {
         for (SpecProblem problem : collect(Syntax.FLAGS, checks)) {
             if (problem.isError()) {
-                throw new InvalidSpecException(problem.message());
+                throw new InvalidSpecException(problem.subject(), problem.text());
             }
         }
     }

@@ -88,16 +88,19 @@ public final class SpecDifference {
     /** Formats a difference as a human-readable line, with short image digests. */
     public static String format(Difference difference) {
         String setting = SettingNames.of(difference.getField());
-        if (setting.equals(SettingNames.RESTART)) {
-            return setting; // The counter's values mean nothing to a user.
-        }
+        // The values of the restart counter mean nothing to a user.
+        return setting.equals(SettingNames.RESTART) ? setting : setting + ": " + formatValues(difference);
+    }
+
+    /** Formats a difference without the name of its setting, such as {@code 2 -> 3}. */
+    public static String formatValues(Difference difference) {
         if (List.of(difference.getBefore(), difference.getAfter()).contains(Variables.PLACEHOLDER)) {
-            return setting + ": "
-                    + (!difference.hasBefore() ? "added" : difference.hasAfter() ? "changed" : "removed");
+            return !difference.hasBefore() ? "added" : difference.hasAfter() ? "changed" : "removed";
         }
-        UnaryOperator<String> shown =
-                setting.equals(SettingNames.IMAGE_DIGEST) ? ReleaseText::shortDigest : UnaryOperator.identity();
-        return setting + ": " + (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)
+        UnaryOperator<String> shown = SettingNames.of(difference.getField()).equals(SettingNames.IMAGE_DIGEST)
+                ? ReleaseText::shortDigest
+                : UnaryOperator.identity();
+        return (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)
                 + " -> " + (difference.hasAfter() ? shown.apply(difference.getAfter()) : NONE);
     }
 

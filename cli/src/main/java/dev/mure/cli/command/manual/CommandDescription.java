@@ -41,9 +41,9 @@ record CommandDescription(CommandLine commandLine) {
         return lines(spec().usageMessage().description());
     }
 
-    /** Returns the text after the flags, without a command group's pointer to the help of its subcommands. */
+    /** Returns the text after the flags, except for a group, whose text only points to the help of its subcommands. */
     List<String> footer() {
-        return lines(spec().usageMessage().footer()).stream().filter(text -> !text.startsWith("See 'mure ")).toList();
+        return subcommands().isEmpty() ? lines(spec().usageMessage().footer()) : List.of();
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.mure.cli.command.volume.BackupFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.compose.FlagKeys;
+import dev.mure.spec.InvalidSpecException;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.ServiceSpec;
 import java.util.ArrayList;
@@ -71,10 +72,10 @@ public record ExtensionTable(String section, String command, CommandSpec declare
                 BackupFlags.fields(), Map.of(), Map.of(), List.of(),
                 (flags, policy) -> {
                     try {
-                        BackupFlags.apply(flags, (BackupPolicy.Builder) policy);
-                    } catch (CliUsageException e) {
+                        BackupFlags.set(flags, (BackupPolicy.Builder) policy);
+                    } catch (InvalidSpecException e) {
                         // The location of the error names the key already.
-                        throw new CliUsageException(e.getMessage().replaceFirst("^backup-[a-z-]+: ", ""));
+                        throw new CliUsageException(e.text());
                     }
                 });
     }

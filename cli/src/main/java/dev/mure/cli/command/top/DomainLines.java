@@ -59,7 +59,7 @@ final class DomainLines {
         }
         status.add("certificate: " + CertificateText.source(view));
         if (view.hasCertificate()) {
-            status.add(CertificateText.expiry(view, now).replaceFirst("^in ", "expires in "));
+            status.add(CertificateText.expiryWithVerb(view, now));
         }
         return status.toString();
     }

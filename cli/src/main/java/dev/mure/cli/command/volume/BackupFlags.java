@@ -43,20 +43,25 @@ public final class BackupFlags {
         apply(flags, BackupPolicy.newBuilder().setSchedule(Schedule.newBuilder().setCron("@daily")));
     }
 
-    /** Applies the flags that are present, and validates the result. */
-    public static void apply(Flags flags, BackupPolicy.Builder policy) {
+    /** Like {@link #set}, but reports an invalid value as a usage error. */
+    static void apply(Flags flags, BackupPolicy.Builder policy) {
         try {
-            for (BackupSetting setting : BackupSetting.values()) {
-                String flag = flag(setting);
-                if (flags.has(flag)) {
-                    setting.set(policy,
-                            setting.isRepeatable() ? flags.values(flag) : List.of(String.valueOf(flags.value(flag))));
-                }
-            }
-            BackupPolicies.check(policy.build());
+            set(flags, policy);
         } catch (InvalidSpecException e) {
             throw new CliUsageException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Applies the flags that are present, and validates the result. */
+    public static void set(Flags flags, BackupPolicy.Builder policy) throws InvalidSpecException {
+        for (BackupSetting setting : BackupSetting.values()) {
+            String flag = flag(setting);
+            if (flags.has(flag)) {
+                setting.set(policy,
+                        setting.isRepeatable() ? flags.values(flag) : List.of(String.valueOf(flags.value(flag))));
+            }
+        }
+        BackupPolicies.check(policy.build());
     }
 
     private static String flag(BackupSetting setting) {

@@ -84,8 +84,7 @@ public final class MoveFollower {
         VolumeMoveView view = completed;
         while (view.getStartingCount() > 0) {
             String starting = String.join("; ", view.getStartingList());
-            // A slot that is listed with its error will not start by waiting.
-            if (starting.contains(": ")
+            if (view.getStartFailed()
                     || invocation.environment().time().nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
                 printOutcome(view);
                 throw new CommandException(ExitCode.TIMED_OUT, "not running yet: " + starting + "; see 'mure explain'");

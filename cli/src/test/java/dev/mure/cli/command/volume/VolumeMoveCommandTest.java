@@ -82,7 +82,7 @@ class VolumeMoveCommandTest {
 
     @Test
     void failsIfTheTasksDoNotStart() {
-        progress(view(VolumeMove.Phase.COMPLETED).addStarting("db.1: no suitable node"));
+        progress(view(VolumeMove.Phase.COMPLETED).addStarting("db.1: no suitable node").setStartFailed(true));
         assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3")).isEqualTo(new CliRun(ExitCode.TIMED_OUT,
                 "dbdata: moved to n3\n", "mure: not running yet: db.1: no suitable node; see 'mure explain'\n"));
     }

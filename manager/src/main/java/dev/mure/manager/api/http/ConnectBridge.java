@@ -130,7 +130,7 @@ public final class ConnectBridge extends Handler.Abstract {
             Callback callback) {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/");
         if (codec.isEmpty()) {
-            rejectContentType(response, callback, "application/proto or application/json");
+            rejectContentType(response, callback, "application/proto", "application/json");
             return;
         }
         ResponseBody body = new ResponseBody(request, response);
@@ -176,7 +176,7 @@ public final class ConnectBridge extends Handler.Abstract {
             Callback callback) {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
         if (codec.isEmpty()) {
-            rejectContentType(response, callback, "application/connect+proto or application/connect+json");
+            rejectContentType(response, callback, "application/connect+proto", "application/connect+json");
             return;
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/connect+" + codec.get().id());
@@ -305,10 +305,10 @@ public final class ConnectBridge extends Handler.Abstract {
         return Objects.requireNonNullElse(request.getHeaders().get(HttpHeader.CONTENT_TYPE), "");
     }
 
-    private static void rejectContentType(Response response, Callback callback, String supported) {
-        response.getHeaders().put("Accept-Post", supported.replace(" or ", ", "));
+    private static void rejectContentType(Response response, Callback callback, String... supported) {
+        response.getHeaders().put("Accept-Post", String.join(", ", supported));
         JsonResponse.error(response, callback, 415,
-                Status.INVALID_ARGUMENT.withDescription("the content type must be " + supported));
+                Status.INVALID_ARGUMENT.withDescription("the content type must be " + String.join(" or ", supported)));
     }
 
     private static void requireIdentityEncoding(Request request, String header) throws StatusException {

@@ -65,7 +65,8 @@ public final class VolumeViews {
             for (Task task : MoveUsers.followers(state, move.toBuilder().setSourceNodeId(move.getTargetNodeId()))) {
                 if (TaskStates.isDesired(task) && !TaskStates.isRunning(task)) {
                     String error = task.getStatus().getError();
-                    view.addStarting(MoveUsers.slotName(state, task) + (error.isEmpty() ? "" : ": " + error));
+                    view.addStarting(MoveUsers.slotName(state, task) + (error.isEmpty() ? "" : ": " + error))
+                            .setStartFailed(view.getStartFailed() || !error.isEmpty());
                 }
             }
         }

@@ -157,7 +157,7 @@ public final class DeploymentChanges {
             return spec.hasReplicatedJob() || spec.hasGlobalJob() ? "run again" : "restarted";
         }
         return WITH_VALUES.contains(change.getSetting())
-                ? SpecDifference.format(change).replaceFirst(": ", " ")
+                ? change.getSetting() + ' ' + SpecDifference.formatValues(change)
                 : change.getSetting();
     }
 

@@ -12,6 +12,8 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.spec.SpecDifference;
+import dev.mure.v1.Difference;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -62,8 +64,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
         if (abandoned) {
             change.addDifferences("its last run did not complete");
         }
-        List<String> lines = differences.asLines(before, service, stored, updated.mutations());
-        change.addAllDifferences(lines);
+        change.addAllDifferences(differences.asLines(before, service, stored, updated.mutations()));
         StackDryRun.describeSlots(dryRun.state(), after, change);
         boolean stopsTasks = !next.getKeepsTasks()
                 || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
@@ -76,8 +77,9 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
         }
         List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), oldSpec, stored);
         if (!overwritten.isEmpty()) {
+            List<Difference> changes = differences.asData(before, service, stored, updated.mutations());
             warnings.accept(List.of("the deployment overwrites what was changed by hand: "
-                    + overwritten.stream().map(path -> describe(path, lines))
+                    + overwritten.stream().map(path -> describe(path, changes))
                             .collect(Collectors.joining(", "))));
         }
         return abandoned || effect != Effect.UNCHANGED;
@@ -111,9 +113,9 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, UpdateDif
     }
 
     /** Describes an overwritten setting. A variable gets only its name. */
-    private static String describe(String path, List<String> differences) {
+    private static String describe(String path, List<Difference> changes) {
         String setting = ManualChanges.describe(path);
-        return differences.stream().filter(line -> line.startsWith(setting + ": ") && !path.contains(".env."))
-                .findFirst().orElse(setting);
+        return changes.stream().filter(change -> change.getSetting().equals(setting) && !path.contains(".env."))
+                .findFirst().map(SpecDifference::format).orElse(setting);
     }
 }

@@ -44,16 +44,24 @@ public enum PlacementFailure {
 
     /** Describes this failure on the given number of nodes, in Docker's wording. */
     public String describe(int count) {
-        String nodes = count == 1 ? "1 node" : count + " nodes";
+        return count == 1 ? describe("1 node", true) : describe(count + " nodes", false);
+    }
+
+    /** Describes this failure on a node that the sentence has already named. */
+    public String describeOnNamedNode() {
+        return describe("it", true);
+    }
+
+    private String describe(String nodes, boolean singular) {
         return switch (this) {
             case NOT_AVAILABLE -> nodes + " not available for new tasks";
             case RESOURCES -> "insufficient resources on " + nodes;
             case CONSTRAINTS -> "scheduling constraints not satisfied on " + nodes;
             case PLATFORM -> "unsupported platform on " + nodes;
-            case OLDER_AGENT -> nodes + (count == 1 ? " runs" : " run") + " an older agent";
+            case OLDER_AGENT -> nodes + (singular ? " runs" : " run") + " an older agent";
             case UNSUPPORTED -> "not supported by the runtime of " + nodes;
             case DEVICE -> "missing device on " + nodes;
-            case NETWORK -> nodes + (count == 1 ? " takes" : " take") + " no part in its networks";
+            case NETWORK -> nodes + (singular ? " takes" : " take") + " no part in its networks";
             case ADDRESS -> "no address left in its networks on " + nodes;
             case MAX_REPLICAS -> "max replicas per node limit exceed on " + nodes;
             case HOST_PORT -> "host-mode port already in use on " + nodes;

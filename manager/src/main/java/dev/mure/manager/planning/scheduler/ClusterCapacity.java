@@ -80,7 +80,7 @@ public final class ClusterCapacity {
                 RejectedNode rejected = new UnschedulableReasons(state).describe(capacity, failure.get(), requirements,
                         ResourceDemand.NONE);
                 return Optional.of(MoveUsers.slotName(state, task) + " cannot run on " + node.getName() + ": "
-                        + failure.get().describe(1).replace("1 node", "it")
+                        + failure.get().describeOnNamedNode()
                         + UnschedulableReasons.summary(List.of(rejected)));
             }
             List<NetworkAddress> _ = capacity.reserve(requirements, ResourceDemand.NONE);

@@ -36,6 +36,7 @@ import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.VolumeGeneration;
 import dev.mure.v1.VolumeGone;
 import dev.mure.v1.VolumeMove.Phase;
+import dev.mure.v1.VolumeMoveView;
 import dev.mure.v1.VolumeResult;
 import dev.mure.v1.VolumeSupport;
 import java.util.List;
@@ -72,6 +73,18 @@ class VolumeMoveTest {
         cluster.moveTo("n2").runUntil(phase);
         assertThat(List.of(cluster.orders(), cluster.started(), web.placement(), cluster.holders()))
                 .containsExactly(orders, started, placement, holders);
+    }
+
+    @Test
+    void tellsAStartThatFailsFromOneThatTakesTime() throws Exception {
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED);
+        NamedObject move = VolumeMoves.all(web.state()).getLast();
+        assertThat(new VolumeViews(web.state()).moveView(move)).returns(1, VolumeMoveView::getStartingCount)
+                .returns(false, VolumeMoveView::getStartFailed);
+
+        web.availability("n2", Node.Availability.DRAIN).settleFor(1_000);
+
+        assertThat(new VolumeViews(web.state()).moveView(move).getStartFailed()).isTrue();
     }
 
     @Test

@@ -296,7 +296,7 @@ class BackendWatchTest {
         assertNotJudged("api");
         site.run(700);
         assertThat(failingDomain().getSummary())
-                .matches("nginx.test is failing: it failed \\d+ of \\d+ requests in a minute; "
+                .matches("nginx.test is failing: revision 1 failed \\d+ of \\d+ requests in a minute; "
                         + "the errors began after the update of shop_api to revision 2");
         assertThat(failingDomain().getCommand()).isEqualTo("mure stack rollback shop");
 

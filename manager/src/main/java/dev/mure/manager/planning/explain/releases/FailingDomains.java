@@ -73,8 +73,7 @@ public final class FailingDomains {
         List<SuspectUpdate> updates = suspects(state, service, revision, nowMillis);
         if (!updates.isEmpty()) {
             return new Cause(ProblemKind.DOMAIN_FAILING, Urgency.URGENCY_BROKEN,
-                    summary(service, revision).replace("revision " + revision.getNumber(), "it")
-                            + "; the errors began after the update of "
+                    summary(service, revision) + "; the errors began after the update of "
                             + updates.stream().map(SuspectUpdate::describe).collect(Collectors.joining(", and of ")),
                     () -> SuspectUpdate.advise(updates));
         }

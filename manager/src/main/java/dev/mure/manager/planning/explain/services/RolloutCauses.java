@@ -31,10 +31,9 @@ record RolloutCauses(ClusterState state, long nowMillis) {
     Optional<Cause> of(Service service, Rollout rollout) {
         RolloutFailure failure = rollout.getFailure();
         return classify(service, rollout).map(cause -> cause
-                .addDetails(() -> failure.getNodeName().isEmpty()
-                        || cause.summary().contains(" on node " + failure.getNodeName())
-                                ? List.of()
-                                : List.of("failed on " + failure.getNodeName()))
+                .addDetails(() -> failure.getNodeName().isEmpty() || isFailedPause(cause.problem())
+                        ? List.of()
+                        : List.of("failed on " + failure.getNodeName()))
                 .setSince(RolloutStates.pausedAt(rollout)
                         .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt)))
                 // A note must not hide a crash loop of the restored revision.
@@ -75,7 +74,7 @@ record RolloutCauses(ClusterState state, long nowMillis) {
     private Cause paused(Service service, Rollout rollout) {
         ProblemKind problem = classifyPause(rollout.getPauseCause());
         PauseText text = new PauseText(state, nowMillis);
-        if (problem == ProblemKind.UPDATE_FAILED || problem == ProblemKind.UPDATE_STUCK) {
+        if (isFailedPause(problem)) {
             // Only a verdict offers choices that the advice does not name.
             String summary = RolloutControl.isPausedByVerdict(rollout)
                     ? text.describe(rollout)
@@ -86,6 +85,11 @@ record RolloutCauses(ClusterState state, long nowMillis) {
         }
         return new Cause(problem, Urgency.URGENCY_WAITS, text.describe(rollout),
                 () -> adviseOnPause(problem, service, rollout));
+    }
+
+    /** The summary of such a pause names the failure and its node. */
+    private static boolean isFailedPause(ProblemKind problem) {
+        return problem == ProblemKind.UPDATE_FAILED || problem == ProblemKind.UPDATE_STUCK;
     }
 
     private static ProblemKind classifyPause(PauseCause cause) {

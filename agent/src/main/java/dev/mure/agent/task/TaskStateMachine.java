@@ -5,7 +5,6 @@ import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.TaskAction.Report;
-import dev.mure.node.ErrorMarkers;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
@@ -138,7 +137,8 @@ final class TaskStateMachine {
 
     private static TaskAction exited(ContainerState.Exited exit, ContainerHealth health) {
         if (health instanceof ContainerHealth.Unhealthy(String output, Code code)) {
-            return failed(new CodedError(code, "task: " + ErrorMarkers.UNHEALTHY + detail(output)),
+            // These words are a stored format: the managers' converter finds the output by them.
+            return failed(new CodedError(code, "task: unhealthy container" + detail(output)),
                     FailureKind.FAILURE_KIND_APPLICATION);
         }
         if (exit.code() == 0) {

@@ -58,10 +58,10 @@ public final class TestNotification {
     /** The id follows from the request's, so that a retry of the request repeats it. */
     private static Notification message(String name, String requestId) {
         UUID id = requestId.isEmpty() ? UUID.randomUUID() : UUID.nameUUIDFromBytes(requestId.getBytes(UTF_8));
+        Explanation content = Explanation.newBuilder().setName("receiver " + name).setCause("test")
+                .setUrgency(Urgency.URGENCY_NOTE).setSummary("notifications from this cluster arrive here").build();
         return Notification.newBuilder().setId(id.toString()).setKind(Notification.Kind.TEST)
-                .setAt(ProtoTime.toTimestamp(Instant.now()))
-                .setContent(Explanation.newBuilder().setName("receiver " + name).setCause("test")
-                        .setUrgency(Urgency.URGENCY_NOTE).setSummary("notifications from this cluster arrive here"))
+                .setAt(ProtoTime.toTimestamp(Instant.now())).setContent(content).setContentWithoutOutput(content)
                 .build();
     }
 }

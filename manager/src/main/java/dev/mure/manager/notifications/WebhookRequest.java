@@ -43,8 +43,7 @@ record WebhookRequest(Map<String, String> headers, String body) {
     static WebhookRequest of(Receiver receiver, Notification notification, String cluster, long dropped) {
         Notification message = receiver.getIncludeOutput()
                 ? notification
-                : notification.toBuilder().setContent(NotificationText.withoutOutput(notification.getContent()))
-                        .build();
+                : notification.toBuilder().setContent(notification.getContentWithoutOutput()).build();
         return switch (receiver.getFormat()) {
             case SLACK -> slack(message, cluster, dropped);
             case NTFY -> ntfy(message, cluster, dropped);

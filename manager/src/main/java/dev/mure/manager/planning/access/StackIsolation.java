@@ -5,9 +5,9 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.ErrorMarkers;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.Domain;
+import dev.mure.v1.Meta;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
@@ -28,9 +28,8 @@ import java.util.regex.Pattern;
 /** Builds a state in which one stack is alone, so that no lookup, list or message can reveal another. */
 public final class StackIsolation {
 
-    /** The scheduler names the task that has a port in an error, which is then stored with the waiting task. */
-    private static final Pattern PORT_HOLDER =
-            Pattern.compile("(?<=" + Pattern.quote(ErrorMarkers.HELD_BY) + ")([\\w-]+)\\.\\d+");
+    /** The name of a slot, or its beginning at the end of a shortened text. */
+    private static final Pattern SLOT_NAME = Pattern.compile("([\\w-]++)(?:\\.\\d+|\\.?(?=…))");
 
     private static final String OUTSIDE_FAILURE = "a service outside the stack failed";
 
@@ -94,15 +93,15 @@ public final class StackIsolation {
         }
         for (NamedObject object : state.objects()) {
             if (isVisible(object)) {
-                SnapshotRecord.Builder record = SnapshotRecord.newBuilder().setNamed(object);
-                records.add(object.hasStack() ? redact(record.setNamed(withOwnSteps(object))) : record.build());
+                addRedacted(SnapshotRecord.newBuilder().setNamed(object.hasStack() ? withOwnSteps(object) : object),
+                        object.getMeta());
             }
         }
         return ClusterState.restore(state.snapshotHeader().build(), records.iterator());
     }
 
     private void addService(Service service) {
-        records.add(redact(SnapshotRecord.newBuilder().setService(service)));
+        addRedacted(SnapshotRecord.newBuilder().setService(service), service.getMeta());
         for (Revision revision : state.revisionsOf(service.getId())) {
             records.add(SnapshotRecord.newBuilder().setRevision(revision).build());
             usedIds.addAll(TaskNetworks.of(revision.getTask()));
@@ -116,28 +115,30 @@ public final class StackIsolation {
             useNewest(KindCase.SECRET, domain.getBasicAuth());
         }
         state.rollout(service.getId())
-                .ifPresent(rollout -> records.add(redact(SnapshotRecord.newBuilder().setRollout(rollout))));
+                .ifPresent(rollout -> addRedacted(SnapshotRecord.newBuilder().setRollout(rollout), rollout.getMeta()));
         for (Task task : state.tasksOfService(service.getId())) {
-            SnapshotRecord.Builder record = SnapshotRecord.newBuilder().setTask(task);
-            records.add(task.getStatus().getError().isEmpty() ? record.build() : redact(record));
+            addRedacted(SnapshotRecord.newBuilder().setTask(task), task.getMeta());
         }
     }
 
-    private SnapshotRecord redact(SnapshotRecord.Builder record) {
-        return (SnapshotRecord) redact(record.build());
+    private void addRedacted(SnapshotRecord.Builder record, Meta meta) {
+        List<String> others = meta.getPortHoldersList().stream().filter(name -> !isOwnService(name)).toList();
+        records.add(others.isEmpty() ? record.build() : (SnapshotRecord) redact(record.build(), others));
     }
 
-    /** Removes the names of other services from all errors and messages. Specs have neither. */
-    private Message redact(Message message) {
+    /** Removes the slots of these services from all errors and messages. Specs have neither. */
+    private static Message redact(Message message, List<String> services) {
         Message.Builder redacted = message.toBuilder();
         message.getAllFields().forEach((field, value) -> {
             if (value instanceof String text && List.of("error", "message").contains(field.getName())) {
-                redacted.setField(field, PORT_HOLDER.matcher(text)
-                        .replaceAll(holder -> isOwnService(holder.group(1)) ? holder.group() : "another service"));
+                redacted.setField(field, SLOT_NAME.matcher(text)
+                        .replaceAll(slot -> services.contains(slot.group(1)) ? "another service" : slot.group()));
+            } else if (value instanceof Meta meta) {
+                redacted.setField(field, meta.toBuilder().clearPortHolders().build());
             } else if (value instanceof Message part && !(part instanceof ServiceSpec)) {
-                redacted.setField(field, redact(part));
+                redacted.setField(field, redact(part, services));
             } else if (value instanceof List<?> parts && parts.getFirst() instanceof Message) {
-                redacted.setField(field, parts.stream().map(part -> redact((Message) part)).toList());
+                redacted.setField(field, parts.stream().map(part -> redact((Message) part, services)).toList());
             }
         });
         return redacted.build();

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.node.ErrorMarkers;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import java.util.List;
@@ -16,8 +15,6 @@ public final class NotificationText {
     private static final Pattern TERMINAL_ESCAPE = Pattern.compile("\\e\\[[0-?]*[ -/]*[@-~]");
     /** Includes the characters that reverse the direction of text. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
-    private static final Pattern HEALTH_CHECK_OUTPUT =
-            Pattern.compile("(?<=" + Pattern.quote(ErrorMarkers.UNHEALTHY) + "): .*");
 
     private NotificationText() {}
 
@@ -57,20 +54,6 @@ public final class NotificationText {
         content.getLastOutputList().stream().skip(Math.max(0, content.getLastOutputCount() - MAX_OUTPUT_LINES))
                 .forEach(output -> bounded.addLastOutput(line(output)));
         return bounded.build();
-    }
-
-    /** Removes what tasks and their health checks have printed. */
-    public static Explanation withoutOutput(Explanation content) {
-        Explanation.Builder stripped = content.toBuilder().clearLastOutput().clearDetails()
-                .setSummary(withoutHealthCheckOutput(content.getSummary()));
-        for (String detail : content.getDetailsList()) {
-            stripped.addDetails(withoutHealthCheckOutput(detail));
-        }
-        return stripped.build();
-    }
-
-    private static String withoutHealthCheckOutput(String message) {
-        return HEALTH_CHECK_OUTPUT.matcher(message).replaceFirst("");
     }
 
     private static String line(String text) {

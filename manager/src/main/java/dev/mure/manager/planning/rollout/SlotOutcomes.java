@@ -4,7 +4,6 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.node.ErrorMarkers;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
@@ -115,7 +114,7 @@ final class SlotOutcomes {
     /** A new task that is kept fails its slot just as if it had been stopped for its health check. */
     private Optional<Task> failIfKeptUnhealthy(SlotTransition transition) {
         return transition.successor().filter(task -> TaskStates.isKeptUnhealthy(task) && isRelevant(transition, task))
-                .flatMap(task -> giveUp(transition, task, "task: " + ErrorMarkers.UNHEALTHY + ", and is kept",
+                .flatMap(task -> giveUp(transition, task, "task: unhealthy container, and is kept",
                         round.progress().getOrCreate(transition.number())));
     }
 

@@ -7,7 +7,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.node.ErrorMarkers;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
@@ -68,11 +67,12 @@ final class UnschedulableReasons {
                     .filter(requirements.newFields().names()::contains)
                     .map(field -> "not supported: " + field)
                     .toList();
+            // These words are a stored format: StoredData finds the holder by them.
             case HOST_PORT -> requirements.demand()
                     .ports()
                     .stream()
                     .flatMap(port -> holder(port, node.getId())
-                            .map(holder -> "port " + port.number() + ErrorMarkers.HELD_BY + holder)
+                            .map(holder -> "port " + port.number() + " is held by " + holder)
                             .stream())
                     .toList();
             case NETWORK, ADDRESS -> capacity.describeNetworkProblems(requirements);

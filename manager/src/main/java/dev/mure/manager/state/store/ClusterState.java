@@ -402,7 +402,7 @@ public final class ClusterState {
                         value -> SnapshotRecord.newBuilder().setCluster(value).addAllEvents(events.all().toList())
                                 .setEventHorizon(events.horizon()).addAllNoOps(noOps.byIndex().values())),
                 nodes.values().stream().map(value -> SnapshotRecord.newBuilder().setNode(forms.of(value))),
-                services().stream().map(value -> SnapshotRecord.newBuilder().setService(value)),
+                services().stream().map(value -> SnapshotRecord.newBuilder().setService(forms.of(value))),
                 revisions.all().map(value -> SnapshotRecord.newBuilder().setRevision(forms.of(value))),
                 rollouts.values().stream().map(value -> SnapshotRecord.newBuilder().setRollout(forms.of(value))),
                 tasks().stream().map(value -> SnapshotRecord.newBuilder().setTask(forms.of(value))),

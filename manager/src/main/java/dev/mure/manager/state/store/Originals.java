@@ -5,6 +5,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
@@ -36,6 +37,7 @@ record Originals(PMap<Key, Message> byKey) {
     private static Key keyOf(Message object) {
         return new Key(object.getClass(), switch (object) {
             case Node node -> node.getId();
+            case Service service -> service.getId();
             case Revision revision -> revision.getServiceId() + '/' + revision.getNumber();
             case Rollout rollout -> rollout.getServiceId();
             case Task task -> task.getId();

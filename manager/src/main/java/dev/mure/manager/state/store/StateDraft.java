@@ -124,7 +124,7 @@ final class StateDraft {
     }
 
     Optional<Service> service(String id) {
-        return services.find(id);
+        return services.find(id).map(originals::of);
     }
 
     boolean isServiceNameTaken(String name) {
@@ -198,12 +198,13 @@ final class StateDraft {
 
     void putService(Service service) {
         sizeBytes += RecordSizes.of(service) - service(service.getId()).map(RecordSizes::of).orElse(0L);
-        services = services.plus(service);
+        services = services.plus(convert(service, StoredData::service));
         delta.markService(service.getId());
     }
 
     void removeService(String id) {
         sizeBytes -= service(id).map(RecordSizes::of).orElse(0L);
+        service(id).ifPresent(this::forgetOriginal);
         services = services.minus(id);
         delta.markService(id);
     }

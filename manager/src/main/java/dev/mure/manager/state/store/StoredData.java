@@ -17,6 +17,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
 import dev.mure.v1.SnapshotRecord;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -30,7 +31,7 @@ import java.util.regex.Pattern;
 
 /**
  * Converts what earlier releases have stored or reported to the current form, so that no reader of the state needs a
- * fallback. The only class that matches Mure's own sentences.
+ * fallback. With {@link PrivateParts}, the only code that reads facts from stored sentences.
  *
  * <p>{@link StateDraft} converts each object that it stores, from a snapshot or from the log, and retains the
  * {@link Originals}. A conversion is idempotent, reads only its object, and changes no version.
@@ -117,6 +118,7 @@ final class StoredData {
         if (TaskStates.isLeaving(task) && task.getDesired().getClockMillis() == 0) {
             converted.getDesiredBuilder().setClockMillis(task.getLeaving().getClockMillis());
         }
+        PrivateParts.derive(converted);
         return converted.build();
     }
 
@@ -145,6 +147,12 @@ final class StoredData {
             }
         }
         return Optional.empty();
+    }
+
+    static Service service(Service service) {
+        Service.Builder converted = service.toBuilder();
+        PrivateParts.derive(converted);
+        return converted.build();
     }
 
     /** Converts the copies of failed tasks. */
@@ -183,6 +191,7 @@ final class StoredData {
         if (paused && !rollout.hasPausedAt()) {
             converted.setPausedAt(rollout.getMeta().getUpdatedAt());
         }
+        PrivateParts.derive(converted);
         return converted.build();
     }
 
@@ -201,6 +210,7 @@ final class StoredData {
         if (object.hasVolumeBackups()) {
             converted.setVolumeBackups(backups(object.getVolumeBackups()));
         }
+        PrivateParts.derive(converted);
         return converted.build();
     }
 

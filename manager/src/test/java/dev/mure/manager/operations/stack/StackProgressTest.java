@@ -7,7 +7,6 @@ import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
-import dev.mure.manager.planning.notifications.NotificationText;
 import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -63,7 +62,7 @@ class StackProgressTest {
                 .matches("waits for its health check on n. \\(last result: exit code 1: password=x\\)");
         assertThat(explain().getLast()).returns(Urgency.URGENCY_NOTE, Explanation::getUrgency)
                 .returns(List.of("password=x"), Explanation::getLastOutputList)
-                .matches(note -> !NotificationText.withoutOutput(note).toString().contains("password"))
+                .matches(note -> !note.toBuilder().clearLastOutput().toString().contains("password"))
                 .matches(note -> note.getSummary().endsWith("(last result: exit code 1)"));
         shop.runToEnd();
         assertThat(shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().toString()).contains("does not run")

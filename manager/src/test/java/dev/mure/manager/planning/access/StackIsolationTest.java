@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.StateDigest;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ExplainPending;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The holder {@code billing_api} is in none of these states, as after its removal. */
 class StackIsolationTest {
@@ -106,8 +108,11 @@ class StackIsolationTest {
             case Task task -> Mutation.newBuilder().setCreateTask(task);
             default -> Mutation.newBuilder().setPutObject((NamedObject) object);
         };
+        ClusterState state = apply(withService(), put);
 
-        assertOnlyAdminsSeeTheHolder(apply(withService(), put));
+        assertOnlyAdminsSeeTheHolder(state);
+        assertThat(StateDigest.of(ClusterState.restore(state.snapshotHeader().build(), state.records().iterator())))
+                .as("a manager that has applied the entry with the previous release").isEqualTo(StateDigest.of(state));
     }
 
     @Test
@@ -118,6 +123,17 @@ class StackIsolationTest {
 
         assertOnlyAdminsSeeTheHolder(state);
         assertThat(asRead(state)).doesNotContain("mail");
+    }
+
+    /** A stack's history and a job's runs store only the beginning of a long error. */
+    @ParameterizedTest
+    @ValueSource(strings = {"billing…", "billing_api…", "billing_api.…", "billing_api.1…"})
+    void hidesAHolderAtTheEndOfAShortenedError(String end) {
+        ClusterState state = apply(withService(),
+                Mutation.newBuilder().setPutRollout(ROLLOUT.toBuilder().setMessage("port 80 is held by " + end)));
+
+        assertThat(StackIsolation.of(state, "shop").rollout("web").orElseThrow().getMessage())
+                .isEqualTo("port 80 is held by another service…");
     }
 
     /** A planner copies an object as it has read it. The previous release would pass unknown fields to a deployer. */

@@ -71,6 +71,7 @@ public final class Cause {
         return this;
     }
 
+    /** Sets what a task or its health check has printed, which notifications omit unless a receiver asks for it. */
     public Cause setLastOutput(List<String> lines) {
         explanation.clearLastOutput().addAllLastOutput(lines);
         return this;

@@ -149,7 +149,6 @@ public final class SlotCauses {
 
     private Cause slowStart(Task task) {
         LastCheck check = task.getStatus().getContainer().getLastCheck();
-        // Other causes quote the summary in notifications, which must not have the check's output.
         String summary = startPhase(task) + " on " + taskProblems.nodeName(task.getNodeId()) + " for "
                 + GoDuration.formatRemaining(nowMillis - task.getStatus().getClockMillis())
                 + (check.getOutcome().isEmpty() ? "" : " (last result: " + check.getOutcome() + ")");

@@ -41,8 +41,6 @@ final class RestartHandover implements RouteListener {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
     /** A predecessor that takes longer to close its sockets hangs, and so do its share of the clients. */
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(30);
-    /** An agent takes its two locks one after the other, so a single observation does not show an older release. */
-    private static final int POLLS_UNTIL_OLDER = 3;
 
     /** Determines the successor's progress. May block briefly. */
     @FunctionalInterface
@@ -216,25 +214,20 @@ final class RestartHandover implements RouteListener {
         log.info("Serving DNS, domains and published ports until the next agent listens");
         Deadline end = Deadline.after(limit);
         Deadline stale = Deadline.after(MAX_STALENESS);
-        int pollsOfOlder = 0;
-        while (!end.isExpired() && !stale.isExpired() && pollsOfOlder < POLLS_UNTIL_OLDER) {
+        while (!end.isExpired() && !stale.isExpired()) {
             Thread.sleep(POLL_INTERVAL);
             if (DataDirectory.isLocked(directory.path(), SuccessorState.LOCK)) {
-                pollsOfOlder = 0;
                 SuccessorState state = SuccessorState.read(stateDirectory).orElse(SuccessorState.AWAITING_ROUTES);
                 if (state == SuccessorState.AWAITING_MANAGER) {
                     stale = Deadline.after(MAX_STALENESS);
                 } else if (state != SuccessorState.AWAITING_ROUTES) {
                     return state == SuccessorState.LISTENING;
                 }
-            } else if (DataDirectory.isLocked(directory.path(), "agent")) {
-                pollsOfOlder++;
             } else if (shell.isServiceStopped()) {
                 return false;
             }
         }
-        log.warn("Closing the ports before the next agent listens: it is {}",
-                pollsOfOlder > 0 ? "of an older release" : "not ready in time");
+        log.warn("Closing the ports before the next agent listens: it is not ready in time");
         return false;
     }
 

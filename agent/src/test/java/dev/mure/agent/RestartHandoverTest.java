@@ -137,17 +137,6 @@ class RestartHandoverTest {
         third.releaseUnlessOffered();
     }
 
-    @Test
-    void anOlderReleaseGetsThePorts() throws Exception {
-        Future<Boolean> relieved = restart("nio");
-
-        try (FileLock _ = directory.lock("agent").orElseThrow()) {
-            successorLock.close();
-
-            assertThat(relieved.get()).isFalse();
-        }
-    }
-
     /** Agents of different releases read each other's files. */
     @Test
     void theFilesKeepTheirFormat() throws Exception {

@@ -1,7 +1,6 @@
 package dev.mure.agent.files;
 
 import com.google.protobuf.ByteString;
-import dev.mure.node.HostName;
 import dev.mure.node.Platform;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.node.template.TaskTemplate.RenderException;
@@ -53,13 +52,8 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     private TaskTemplate.Task task() {
         return new TaskTemplate.Task(assignment.getServiceId(), assignment.getServiceName(),
                 assignment.getServiceLabelsList().stream().collect(Collectors.toMap(Label::getKey, Label::getValue)),
-                new TaskTemplate.Node(nodeId, hostname(), Platform.os(), Platform.architecture()),
+                new TaskTemplate.Node(nodeId, assignment.getNodeHostname(), Platform.os(), Platform.architecture()),
                 assignment.getTaskId(), taskName, assignment.getSlot());
-    }
-
-    /** Falls back to the local host name, because older managers do not send the node's. */
-    private String hostname() {
-        return assignment.getNodeHostname().isEmpty() ? HostName.local() : assignment.getNodeHostname();
     }
 
     /** Looks up an environment variable. Falls back to a case-insensitive match, as Docker does. */

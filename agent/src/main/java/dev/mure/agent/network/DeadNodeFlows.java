@@ -89,10 +89,8 @@ final class DeadNodeFlows implements AutoCloseable {
     }
 
     private synchronized Set<String> readyNodeIds() {
-        List<MeshNode> ready = routes.mesh().getReportsReadiness()
-                ? NetworkTable.of(routes, Set.of()).readyNodes()
-                : routes.mesh().getNodesList();
-        return ready.stream().map(MeshNode::getNodeId).collect(Collectors.toSet());
+        return NetworkTable.of(routes, Set.of()).readyNodes().stream().map(MeshNode::getNodeId)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the departed addresses on nodes that are down or removed. */

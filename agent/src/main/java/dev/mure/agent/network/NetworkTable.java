@@ -30,11 +30,8 @@ public record NetworkTable(Mesh mesh, List<Route> routes, Set<String> unconfined
         return new NetworkTable(table.mesh(), List.copyOf(table.services().values()), unconfined);
     }
 
-    /** Returns the nodes that are expected to respond; none if the manager is too old to tell. */
+    /** Returns the nodes that are expected to respond. */
     List<MeshNode> readyNodes() {
-        if (!mesh.getReportsReadiness()) {
-            return List.of();
-        }
         Set<String> unready = unreadyNodeIds();
         return mesh.getNodesList().stream().filter(node -> !unready.contains(node.getNodeId())).toList();
     }

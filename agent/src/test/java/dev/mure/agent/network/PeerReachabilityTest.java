@@ -52,11 +52,6 @@ class PeerReachabilityTest {
     }
 
     @Test
-    void expectsNoResponsesIfTheManagerDoesNotReportReadiness() {
-        assertThat(new NetworkTable(Mesh.newBuilder().addNodes(PEER).build(), List.of()).readyNodes()).isEmpty();
-    }
-
-    @Test
     void waitsAgainAfterAKeyChange() {
         assertThat(isReported(PEER, "0 0 0 0")).isFalse();
         assertThat(isReported(PEER.toBuilder().setPublicKey(ByteString.copyFromUtf8("new")).build(), "20 0 0 0"))
@@ -69,7 +64,7 @@ class PeerReachabilityTest {
                 "private public 7373 off\n" + Base64.getEncoder().encodeToString(peer.getPublicKey().toByteArray())
                         + " (none) 10.0.0.2:7373 10.127.240.2/32,10.64.4.0/25 " + timeAndCounters[1] + " 25\n";
         long nanos = TimeUnit.SECONDS.toNanos(Long.parseLong(timeAndCounters[0]));
-        Mesh mesh = Mesh.newBuilder().addNodes(peer).setReportsReadiness(true).build();
+        Mesh mesh = Mesh.newBuilder().addNodes(peer).build();
         List<MeshNode> ready = new NetworkTable(mesh, List.of(routes)).readyNodes();
         return peers.update(ready, dump.replace(' ', '\t'), nanos).contains("n2");
     }

@@ -13,7 +13,7 @@ public enum SuccessorState {
     AWAITING_MANAGER("a manager to respond"), AWAITING_ROUTES("its routes and ports"),
     LISTENING("the previous process to close its ports"), STOPPING("the previous process to close its ports");
 
-    /** The lock in the data directory of a running agent that can relieve a predecessor. Older releases lack it. */
+    /** The lock in the data directory of a running agent that can relieve a predecessor. */
     public static final String LOCK = "agent-successor";
     private static final String FILE = "successor";
 

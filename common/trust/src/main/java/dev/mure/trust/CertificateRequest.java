@@ -35,7 +35,7 @@ public final class CertificateRequest {
         this.names = names;
     }
 
-    /** Builds the DER-encoded request for a key pair. Managers of older versions ignore the names. */
+    /** Builds the DER-encoded request for a key pair. */
     public static byte[] encode(KeyPair keys, ServerNames names) {
         try {
             PKCS10CertificationRequestBuilder request =

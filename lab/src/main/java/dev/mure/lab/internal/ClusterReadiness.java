@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 /** Checks that a cluster has exactly the expected managers and agents, and that all of them are healthy. */
 public final class ClusterReadiness {
 
-    /** Agents below this feature level, which upgrade tests start, cannot be probed. */
-    private static final int PROBE_LEVEL = 11;
+    /** Managers do not query agents below this feature level, which upgrade tests start. */
+    private static final int PROBE_LEVEL = 21;
 
     private ClusterReadiness() {}
 

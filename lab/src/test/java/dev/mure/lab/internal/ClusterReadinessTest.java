@@ -19,7 +19,7 @@ class ClusterReadinessTest {
     @BeforeEach
     void connect() {
         node.getSessionBuilder().setId("session");
-        node.getDescriptionBuilder().setFeatureLevel(11);
+        node.getDescriptionBuilder().setFeatureLevel(21);
         node.getEnrolmentBuilder().setRootDigest(ByteString.copyFromUtf8("root"));
         assertThat(pending()).isEmpty();
     }
@@ -47,9 +47,9 @@ class ClusterReadinessTest {
     }
 
     @Test
-    void doesNotProbeAnAgentThatLacksTheQuery() {
+    void doesNotProbeAnAgentThatIsTooOld() {
         silent = true;
-        node.getDescriptionBuilder().setFeatureLevel(10);
+        node.getDescriptionBuilder().setFeatureLevel(20);
         assertThat(pending()).isEmpty();
     }
 }

@@ -75,7 +75,7 @@ final class AcmeAccounts {
             throws StepAbortedException, InterruptedException {
         Predicate<AcmeAccount> isAffected = stored -> stored.getUrl().equals(failure.account());
         if (failure.isAccountDeactivated()) {
-            // A leader of an older release can't use an account without a key.
+            // A deactivated account's key cannot be registered again.
             EncodedKeyPair key = AcmeKeys.generate();
             changeIf(settings, isAffected, stored -> stored.clearUrl().setKey(key));
         } else if (failure.isAccountUnknown()) {

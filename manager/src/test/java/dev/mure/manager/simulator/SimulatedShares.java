@@ -93,7 +93,7 @@ final class SimulatedShares {
         RequestCounts.Builder counts = counter.getJudgedBuilder();
         counts.setRequests(counts.getRequests() + requests)
                 .setErrors(counts.getErrors() + (long) (requests * errorRate(task.getServiceId(), task.getRevision())));
-        counter.setTotal(counts);
+        counter.setTotal(counts).setLastTenMinutes(counts);
     }
 
     /** Checks a transaction that no user requested. */

@@ -238,8 +238,7 @@ public final class LoadBalancer {
 
     private boolean isReachable(RouteTarget target, Destination destination) {
         return target.getNodeId().equals(nodeId)
-                || (!destination.port().getClientAddressKept() && !target.getTrafficAddress().isEmpty()
-                        && (destination.port().getProtocol() != PortConfig.Protocol.UDP || target.getDatagrams()));
+                || (!destination.port().getClientAddressKept() && !target.getTrafficAddress().isEmpty());
     }
 
     /** Records that the task has accepted the connection. */

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StickyTaskTest extends HttpProxyFixture {
     private static final Pattern SET_COOKIE = Pattern.compile("(?i)set-cookie: ((\\w+)=\\w+)");
 
-    /** Each starts with only the cookie that older agents set. */
+    /** Each starts with only the visitor's cookie. */
     private final List<Browser> browsers = new ArrayList<>(IntStream.range(0, 24).mapToObj(Browser::new).toList());
     private RouteTarget a;
     private RouteTarget b;
@@ -212,7 +212,7 @@ class StickyTaskTest extends HttpProxyFixture {
         return tasks;
     }
 
-    /** Uses the draw by which older agents select the revision too. */
+    /** Uses the draw by which every agent selects the revision. */
     private static List<String> withShare(List<String> tasks, double share) {
         return IntStream.range(0, tasks.size())
                 .mapToObj(id -> new Visitor(id, false).draw(2) < share ? "new" : tasks.get(id)).toList();

@@ -73,7 +73,6 @@ class LoadBalancerTest {
         assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
     }
 
-    /** An agent of an older version has no tunnel server. */
     @Test
     void remoteTasksNeedATunnelAddress() {
         assertThat(balancer.applyRoutes(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
@@ -83,17 +82,14 @@ class LoadBalancerTest {
         assertThat(balancer.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
     }
 
-    /** An agent at feature level 4 accepts only TCP connections. */
     @Test
-    void sendsDatagramsOnlyToAgentsThatSupportThem() {
+    void aFlowOfDatagramsIsValidUntilItsTaskLeavesTheRoute() {
         PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
-        RouteTarget.Builder older = target("a").setNodeId("there").setTrafficAddress("there:7373");
+        RouteTarget.Builder remote = target("a").setNodeId("there").setTrafficAddress("there:7373");
         Route.Builder route = Route.newBuilder().addPorts(IngressPort.newBuilder()
                 .setProtocol(PortConfig.Protocol.UDP).setPublishedPort(53).setTargetPort(53));
-        assertThat(balancer.applyRoutes(table(route.clone().addTargets(older)))).isDone();
-        assertThat(balancer.select(dns, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(balancer.applyRoutes(table(route.clone().addTargets(remote)))).isDone();
         assertThat(balancer.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
-        assertThat(balancer.applyRoutes(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
         Selection.Target selection = (Selection.Target) balancer.select(dns, Set.of());
         assertThat(balancer.isStillValid(dns, selection)).isTrue();
         assertThat(balancer.applyRoutes(table(route.clone().addTargets(target("b"))))).isNotDone();

@@ -97,7 +97,7 @@ public record RequiredDevices(List<DeviceMapping> devices, List<DeviceRequest> r
 
     private static Optional<String> missingNvidiaGpus(DeviceRequest request, List<String> present) {
         long inDriver = countWithPrefix(DeviceNames.NVIDIA_GPUS, present);
-        // Older agents report only the device files.
+        // Without the driver's list, the device files are counted.
         long gpus = inDriver > 0 ? inDriver : present.stream().filter(NVIDIA_GPU.asMatchPredicate()).count();
         if (gpus == 0) {
             return Optional.of("no NVIDIA GPU");

@@ -55,8 +55,6 @@ public final class CredentialRenewal {
     private int failures;
     private int confirmationFailures;
     private Instant retryAt = Instant.MIN;
-    private int missingNamesAttempts;
-    private Instant namesRetryAt = Instant.MIN;
     private final Semaphore wakeUps = new Semaphore(0);
     private final AtomicReference<Optional<DesiredCredentials>> desired = new AtomicReference<>(Optional.empty());
 
@@ -150,7 +148,7 @@ public final class CredentialRenewal {
             reloadFromDisk();
             Instant due = RenewalTime.of(tls.credentials().certificate(), jitter);
             boolean outdated =
-                    !now.isBefore(due) || !matchesDesired() || (lacksNames() && !isBackingOff(namesRetryAt, now));
+                    !now.isBefore(due) || !matchesDesired() || lacksNames();
             if (((outdated && ownsNode) || !isValidAt(now)) && !isBackingOff(retryAt, now)) {
                 renew(now);
             }
@@ -222,19 +220,7 @@ public final class CredentialRenewal {
                         ? enroller.renew(previous, signer)
                         : enroller.reissue(previous, signerByKey));
                 checkClockSkew(now);
-                backOffIfNamesMissing(now);
             }
-        }
-    }
-
-    /**
-     * Backs off if host names are still missing: a leader of an older version signs none, but the next leader may be
-     * newer.
-     */
-    private void backOffIfNamesMissing(Instant now) throws IOException {
-        if (lacksNames()) {
-            missingNamesAttempts++;
-            namesRetryAt = now.plus(RenewalTime.retryDelay(missingNamesAttempts));
         }
     }
 

@@ -171,10 +171,6 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                                 .setRole(minRole.map(JoinRequest::toProto)
                                         .orElse(CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED))
                                 .build());
-                if (issued.getAvailability() != availability && availability != Node.Availability.ACTIVE) {
-                    throw Status.UNIMPLEMENTED.withDescription("--availability needs a newer version on the leader")
-                            .asRuntimeException();
-                }
                 response.set(issued);
                 return CertificateEnroller.IssuedCertificate.parse(issued.getCertificate().toByteArray(),
                         issued.getRootCertificate().toByteArray(), issued.getOutgoingRootCertificate().toByteArray(),

@@ -199,22 +199,6 @@ class CredentialRenewalTest {
     }
 
     @Test
-    void backsOffWhenAnOlderLeaderOmitsTheHostNames() throws Exception {
-        enrolAsManagerWithoutHosts();
-        CredentialRenewal renewal = new CredentialRenewal(directory, tls, request -> {
-            requestCount.incrementAndGet();
-            return new CertificateEnroller.IssuedCertificate(
-                    cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
-                            cluster.random, issued),
-                    cluster.authority.root(), Optional.empty());
-        }, cluster.signer(MANAGER, issued), reportedRoots::add, cluster.random);
-        for (int second = 0; second < 3_600; second++) {
-            renewal.step(issued.plusSeconds(second));
-        }
-        assertThat(requestCount).hasValueBetween(5, 12);
-    }
-
-    @Test
     void usesAFreshKey() throws Exception {
         renewal(due).step(due);
         assertThat(tls.credentials().key()).isNotEqualTo(initial.key());

@@ -14,7 +14,8 @@ public interface AgentQueries {
      * Sends a query to one agent and waits for the response.
      *
      * @param query the query; this method sets its id and timeout
-     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED; another agent may be able to respond
+     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED, or FAILED_PRECONDITION if the agent is too old; another
+     *     agent may be able to respond
      */
     AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException;

@@ -14,4 +14,9 @@ public record AgentResult(String nodeId, Status status, AgentResponse response) 
     public boolean hasResponse() {
         return status.isOk();
     }
+
+    /** True if the query was not sent, because the agent is too old. A retry is of no use. */
+    public boolean isAgentTooOld() {
+        return status.getCode() == Status.Code.FAILED_PRECONDITION;
+    }
 }

@@ -31,7 +31,7 @@ public record Caller(Kind kind, String nodeId, String operator, ByteString keyDi
      */
     public static final Metadata.Key<String> HEADER = Metadata.Key.of("mure-caller", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Separate from {@link #HEADER}, whose format older managers must understand. */
+    /** Separate from {@link #HEADER}, whose format the previous release must understand. */
     private static final Metadata.Key<byte[]> KEY_HEADER =
             Metadata.Key.of("mure-caller-key-bin", Metadata.BINARY_BYTE_MARSHALLER);
 

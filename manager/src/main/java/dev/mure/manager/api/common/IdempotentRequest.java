@@ -128,7 +128,7 @@ public final class IdempotentRequest<R extends Message> {
 
     private DecisionResult<Outcome<R>> recordNoOp(ClusterState pending, NoOpRecord.Builder outcome) {
         NoOpRecord record = outcome.setId(key).setRequestDigest(digest).setSource(method + ':' + author).build();
-        Optional<NoOpRecord> stored = pending.storesNoOps() ? Optional.of(record) : Optional.empty();
+        Optional<NoOpRecord> stored = pending.cluster().map(_ -> record);
         return new DecisionResult<>(List.of(), Optional.empty(), stored, () -> replay(record), author);
     }
 

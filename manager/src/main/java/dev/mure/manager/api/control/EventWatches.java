@@ -3,7 +3,6 @@ package dev.mure.manager.api.control;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.EventDocument;
-import dev.mure.features.Feature;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.ClusterReads;
@@ -22,7 +21,6 @@ import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
-import dev.mure.v1.Node;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import io.grpc.Status;
@@ -157,7 +155,6 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
         void run(AppliedState.ChangeSubscription changes)
                 throws RejectedException, StatusException, InterruptedException {
             Read first = latestState();
-            requireEventsRecorded(first.state());
             if (sentIndex == 0 && !request.hasSince()) {
                 sentIndex = request.hasUntil() ? first.state().eventHorizon().getIndex() : first.state().index();
             }
@@ -245,14 +242,6 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
             }
             return new Read(reads.stale(), Freshness.ofStream(quorum.leaderlessSince(),
                     quorum.lossReason().or(() -> Optional.of("no leader has confirmed its state"))));
-        }
-    }
-
-    private static void requireEventsRecorded(ClusterState state) throws RejectedException {
-        List<Node> outdatedManagers = state.managersWithout(Feature.EVENTS);
-        if (!outdatedManagers.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "events: needs a newer version on "
-                    + outdatedManagers.stream().map(Node::getName).sorted().collect(Collectors.joining(", ")));
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.mure.manager.api.control;
 
 import com.google.protobuf.util.Timestamps;
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
@@ -44,7 +43,7 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
             return List.of();
         }
         Map<String, Set<String>> pathsByNode = new TreeMap<>();
-        state.get().nodes().stream().filter(HostPathQuery::canRespond)
+        state.get().nodes().stream().filter(HeldNodes::isReadyAndNotHeld)
                 .forEach(node -> pathsByNode.put(node.getId(), paths));
         return queryNodes(pathsByNode);
     }
@@ -55,7 +54,7 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
         for (HostPathCheck check : checks) {
             List<Node> nodes = candidates(check);
             nodesByCheck.put(check, nodes);
-            nodes.stream().filter(HostPathQuery::canRespond).forEach(
+            nodes.stream().filter(HeldNodes::isReadyAndNotHeld).forEach(
                     node -> pathsByNode.computeIfAbsent(node.getId(), _ -> new TreeSet<>()).add(check.getPath()));
         }
         PathCopies copies = new PathCopies(queryNodes(pathsByNode));
@@ -84,10 +83,6 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
                 && node.getAvailability() != Node.Availability.DRAIN && constraints.isMetBy(node)).toList();
     }
 
-    private static boolean canRespond(Node node) {
-        return HeldNodes.isReadyAndNotHeld(node) && Feature.HOST_PATH_QUERY.isSupportedBy(node.getDescription());
-    }
-
     private List<PathCopy> queryNodes(Map<String, Set<String>> pathsByNode) throws InterruptedException {
         Deadline deadline = Deadline.after(LeaderForwarding.waitBudget(TIMEOUT, LeaderForwarding.timeLeft()));
         ReconnectGrace grace = new ReconnectGrace(state);
@@ -107,9 +102,6 @@ public record HostPathQuery(AgentQueries agents, Supplier<ClusterState> state) {
             return List.of();
         }
         Map<String, PathCopy> reported = new HashMap<>();
-        // Older agents report only the missing paths.
-        response.getMissingPaths().getPathsList()
-                .forEach(path -> reported.put(path, PathCopy.newBuilder().setKind(PathCopy.Kind.MISSING).build()));
         // An invalid time would make the scheduler throw.
         response.getPathCopiesList().stream().filter(copy -> Timestamps.isValid(copy.getChangedAt()))
                 .forEach(copy -> reported.put(copy.getPath(), copy));

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Adds heartbeats to each stream whose response has a {@code heartbeat} field, so that a client can tell a quiet stream
- * from a manager that hangs or is partitioned. Clients opt in with a header, because an older manager would reject an
- * unknown field in JSON.
+ * from a manager that hangs or is partitioned. Clients opt in with a header, because others would take a heartbeat for
+ * data.
  */
 public final class StreamHeartbeats implements ServerInterceptor {
 

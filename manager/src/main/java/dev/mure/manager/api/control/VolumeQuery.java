@@ -1,6 +1,5 @@
 package dev.mure.manager.api.control;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
@@ -52,8 +51,7 @@ public record VolumeQuery(AgentQueries agents, Supplier<ClusterState> state) {
 
     private AgentResponse queryNode(Node node, AgentQuery query, Deadline deadline, ReconnectGrace grace)
             throws InterruptedException {
-        if (node.getState() == NodeState.NODE_STATE_DOWN
-                || !Feature.VOLUME_QUERY.isSupportedBy(node.getDescription())) {
+        if (node.getState() == NodeState.NODE_STATE_DOWN) {
             return AgentResponse.getDefaultInstance();
         }
         return grace.query(agents, node.getId(), query, deadline).response();

@@ -2,8 +2,6 @@ package dev.mure.manager.api.dispatcher;
 
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnknownFieldSet.Field;
-import dev.mure.features.Feature;
-import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
@@ -93,13 +91,11 @@ final class RouteCache {
         if (snapshot.version.index == sent.index || snapshot.index < minIndex) {
             return Optional.empty();
         }
-        int level = FeatureLevel.of(agent.getFeatureLevel());
-        Update update = snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> {
-            RouteSnapshot routes = routesForLevel(snapshot.version, level);
+        Update update = snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, agent.getFeatureLevel()), _ -> {
+            RouteSnapshot routes = snapshot.version.routes;
             List<Routes> messages = sent.equals(Version.NONE)
                     ? routes.fullSync(snapshot.index)
-                    : routes.diffFrom(routesForLevel(sent, level), snapshot.index,
-                            level >= Feature.ROUTE_TARGET_CHANGES.level());
+                    : routes.diffFrom(sent.routes, snapshot.index);
             // The filter depends only on the agent's level.
             return new Update(snapshot.version, snapshot.index,
                     messages.stream().map(part -> encode(CompatiblePorts.filter(part, agent))).toList());
@@ -121,11 +117,5 @@ final class RouteCache {
         UnknownFieldSet fields =
                 UnknownFieldSet.newBuilder().addField(ManagerMessage.ROUTES_FIELD_NUMBER, field).build();
         return ManagerMessage.newBuilder().setUnknownFields(fields).build();
-    }
-
-    private static RouteSnapshot routesForLevel(Version version, int level) {
-        RouteSnapshot routes = level >= Feature.DOMAINS.level() ? version.routes : version.routes.withoutDomains();
-        routes = level >= Feature.ALLOW_LISTS.level() ? routes : routes.withoutAllowLists();
-        return level >= Feature.NETWORK_LAYOUTS.level() ? routes : routes.withoutLayouts();
     }
 }

@@ -14,7 +14,6 @@ import dev.mure.v1.Hello;
 import dev.mure.v1.HistoryPosition;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.Node;
-import dev.mure.v1.RunningTask;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
@@ -113,7 +112,7 @@ final class SessionAdmission {
         return NodeSessions.isConnected(node) && !process.isEmpty() && !other.isEmpty() && !other.equals(process);
     }
 
-    /** Rejects a known clone. The code makes the agent remember its id; like older agents, it keeps retrying. */
+    /** Rejects a known clone. The code makes the agent remember its id; it keeps retrying. */
     private static Optional<Status> checkNotRefused(Hello hello, ClusterState state) {
         return state.node(hello.getNodeId())
                 .filter(node -> isRefused(hello, node))
@@ -175,20 +174,12 @@ final class SessionAdmission {
                 .setNodeId(hello.getNodeId())
                 .setNodeName(hello.getNodeName())
                 .setPosition(position)
-                .addAllTasks(runningTasks(hello, state))
+                .addAllTasks(hello.getRunningTasksList().stream().limit(MAX_HELD).toList())
                 .build());
         return Optional.of(verdict == History.Verdict.AHEAD
                 ? SessionRegistry.tryAnother(OLDER_STATE)
                 : Status.UNAVAILABLE.withDescription("this agent has changes that the cluster has lost; its tasks keep"
                         + " running: see 'mure explain' on a manager"));
-    }
-
-    /** An older agent names only the tasks that have a container; those that the state lacks may be running. */
-    private static List<RunningTask> runningTasks(Hello hello, ClusterState state) {
-        if (hello.getLeadershipId() != 0 || hello.getRunningTasksCount() > 0) {
-            return hello.getRunningTasksList().stream().limit(MAX_HELD).toList();
-        }
-        return unknownTasks(hello, state).stream().map(id -> RunningTask.newBuilder().setTaskId(id).build()).toList();
     }
 
     private static Optional<Status> checkManagerReady(ClusterState state, KnownLeader leadership) {

@@ -1,6 +1,5 @@
 package dev.mure.manager.api.dispatcher;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ManagerMessage;
@@ -15,8 +14,7 @@ final class SessionVolumeOrders {
 
     /** Returns the message with the node's orders, unless the agent has them or cannot execute any. */
     Optional<ManagerMessage> takeUnsent(ClusterState state, String nodeId) {
-        if (state.featureLevel() < Feature.VOLUME_ORDERS.level()
-                || state.node(nodeId).filter(node -> node.getDescription().hasVolumeSupport()).isEmpty()
+        if (state.node(nodeId).filter(node -> node.getDescription().hasVolumeSupport()).isEmpty()
                 || (state.hasSameObjects(checkedState) && state.hasSameNodes(checkedState))) {
             return Optional.empty();
         }

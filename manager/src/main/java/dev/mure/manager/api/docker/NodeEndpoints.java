@@ -4,7 +4,6 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.NodeDocument;
-import dev.mure.features.Feature;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.placement.NodeIp;
 import dev.mure.v1.CertificateRole;
@@ -159,10 +158,5 @@ final class NodeEndpoints {
                 .setForce(request.isTrue("force"))
                 .build());
         return DockerResponse.empty(200);
-    }
-
-    static boolean hasManagerWithout(DockerRequest request, Feature feature) throws DockerApiException {
-        return listAll(request).stream().map(NodeView::getNode)
-                .anyMatch(node -> node.hasManager() && !feature.isSupportedBy(node.getManager()));
     }
 }

@@ -7,7 +7,6 @@ import dev.mure.docker.SpecReader;
 import dev.mure.docker.TaggedImage;
 import dev.mure.docker.VirtualIpIndex;
 import dev.mure.docker.text.RandomName;
-import dev.mure.features.Feature;
 import dev.mure.manager.operations.stack.DefaultNetwork;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.PortScopeLabels;
@@ -123,8 +122,7 @@ final class ServiceEndpoints {
 
     private DockerResponse create(DockerRequest request) throws DockerApiException, InvalidFieldException {
         SpecReader.Result parsed = SpecReader.readService(request.fields().json());
-        RequestedPrivileges privileges = RequestedPrivileges.forCreate(request, parsed.spec());
-        ServiceSpec.Builder spec = withoutUnsupportedPlatforms(request, privileges.applyTo(parsed.spec())).toBuilder();
+        ServiceSpec.Builder spec = parsed.spec().toBuilder();
         if (spec.getName().isEmpty()) {
             spec.setName(RandomName.generate(requestIds.random()));
         }
@@ -142,22 +140,7 @@ final class ServiceEndpoints {
         CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), create.build());
         return DockerResponse.json(201, new TemplateObject()
                 .put("ID", created.getId())
-                .put("Warnings", warnings(parsed, missing, privileges, created.getWarningsList())));
-    }
-
-    /**
-     * Drops the platforms if a manager is too old for them. The Docker client adds the image's platforms automatically,
-     * and an older leader would reject the spec.
-     */
-    private static ServiceSpec withoutUnsupportedPlatforms(DockerRequest request, ServiceSpec spec)
-            throws DockerApiException {
-        if (spec.getTask().getPlacement().getPlatformsCount() == 0
-                || !NodeEndpoints.hasManagerWithout(request, Feature.PLACEMENT_PLATFORMS)) {
-            return spec;
-        }
-        ServiceSpec.Builder compatible = spec.toBuilder();
-        compatible.getTaskBuilder().getPlacementBuilder().clearPlatforms();
-        return compatible.build();
+                .put("Warnings", warnings(parsed, missing, List.of(), created.getWarningsList())));
     }
 
     private static DefaultNetwork missingNetwork(DockerRequest request, ServiceSpec spec) throws DockerApiException {
@@ -168,10 +151,10 @@ final class ServiceEndpoints {
     }
 
     private static List<Object> warnings(SpecReader.Result parsed, DefaultNetwork missing,
-            RequestedPrivileges privileges, List<String> warnings) {
+            List<String> privilegeWarnings, List<String> warnings) {
         return Stream
                 .of(parsed.unknown().stream().map(field -> field + " has no effect here"), missing.warning().stream(),
-                        privileges.warnings().stream(), warnings.stream())
+                        privilegeWarnings.stream(), warnings.stream())
                 .flatMap(lines -> lines)
                 .map(Object.class::cast)
                 .toList();
@@ -196,8 +179,8 @@ final class ServiceEndpoints {
                 missing.removeFrom(parsed.spec()));
         TaggedImage image = TaggedImage.forUpdate(stored.getTask().getContainer().getImage(),
                 spec.getTask().getContainer().getImage());
-        RequestedPrivileges privileges = RequestedPrivileges.forUpdate(request, service, parsed.spec());
-        ServiceSpec.Builder newSpec = withoutUnsupportedPlatforms(request, privileges.applyTo(spec)).toBuilder();
+        RequestedPrivileges privileges = RequestedPrivileges.forUpdate(service, parsed.spec());
+        ServiceSpec.Builder newSpec = privileges.applyTo(spec).toBuilder();
         newSpec.getTaskBuilder().getContainerBuilder().setImage(image.name());
         UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder()
                 .setRequest(requestIds.next())
@@ -209,7 +192,7 @@ final class ServiceEndpoints {
                 .setRefreshImage(image.isBare());
         update.setSent(sentSpec(request, update.getSpec(), service.getDesiredTasks()));
         RegistryAuth.of(request, image.name()).ifPresent(update::setRegistryLogin);
-        return DockerResponse.json(new TemplateObject().put("Warnings", warnings(parsed, missing, privileges,
+        return DockerResponse.json(new TemplateObject().put("Warnings", warnings(parsed, missing, privileges.warnings(),
                 request.call(ControlGrpc.getUpdateServiceMethod(), update.build()).getWarningsList())));
     }
 

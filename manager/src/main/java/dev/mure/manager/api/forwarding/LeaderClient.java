@@ -224,13 +224,13 @@ public final class LeaderClient {
         });
     }
 
-    /** True if the remote manager is alive: any response within the timeout counts. */
+    /** True if the remote manager responds within the timeout. */
     private static boolean isAlive(Future<GetTermResponse> probe, Duration timeout) {
         try {
             GetTermResponse _ = Uninterruptibles.getUninterruptibly(probe, timeout);
             return true;
         } catch (ExecutionException | TimeoutException e) {
-            return Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED;
+            return false;
         }
     }
 

@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.forwarding.SentTracer;
+import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AskAgentRequest;
@@ -16,6 +17,7 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Routes a query to an agent through the manager that holds the agent's session. */
@@ -26,7 +28,14 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
     @Override
     public AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException {
-        String managerId = state.current().node(nodeId).map(Node::getSession).map(Session::getManagerId).orElse("");
+        Optional<Node> target = state.current().node(nodeId);
+        // Such an agent would ignore parts of the query, so its response could be wrong.
+        if (target.filter(AgentCompatibility::isTooOld).isPresent()) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription("the agent of node " + target.get().getName() + " is too old: upgrade Mure there")
+                    .asException();
+        }
+        String managerId = target.map(Node::getSession).map(Session::getManagerId).orElse("");
         if (managerId.equals(selfId)) {
             return local.query(nodeId, query, timeout);
         }

@@ -62,7 +62,7 @@ public final class AgentStreams {
      *
      * @param request the kind of stream; the remaining fields are filled in here
      * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED if the task's agent is unreachable, FAILED_PRECONDITION
-     *     if the agent rejects the request
+     *     if the agent rejects the request or is too old
      */
     BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder request)
             throws StatusException, InterruptedException {

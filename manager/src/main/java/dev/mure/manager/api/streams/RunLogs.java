@@ -38,7 +38,7 @@ final class RunLogs {
         return includes(task.getScheduledRun(), task.getRevision());
     }
 
-    /** An older agent has not recorded the run, which leaves only the time of the first line. */
+    /** The previous release does not record the run, which leaves only the time of the first line. */
     boolean includes(SavedLog log) {
         if (!isKnown(log)) {
             return startOf(number).filter(start -> isNotBefore(log, start)).isPresent()

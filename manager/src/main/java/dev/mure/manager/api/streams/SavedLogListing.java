@@ -2,7 +2,6 @@ package dev.mure.manager.api.streams;
 
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.KnownLeader;
@@ -57,9 +56,6 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
             }
             if (node.getState() != NodeState.NODE_STATE_READY) {
                 problems.add(unreachable(node.getName(), leader));
-            } else if (!Feature.LOG_SEARCH.isSupportedBy(node.getDescription())) {
-                problems.add(
-                        "node " + node.getName() + " has an older agent: the output of its earlier tasks is missing");
             } else {
                 nodes.add(node);
             }
@@ -70,6 +66,8 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
             Node node = state.node(result.nodeId()).orElseThrow();
             if (result.response().hasSavedLogsListed()) {
                 listed.put(node, result.response().getSavedLogsListed());
+            } else if (result.isAgentTooOld()) {
+                problems.add("the agent of node " + node.getName() + " is too old: the output of its tasks is missing");
             } else {
                 problems.add(unreachable(node.getName(), leader));
             }
@@ -125,7 +123,7 @@ record SavedLogListing(List<Entry> logs, Set<String> problems) {
     private static AgentResult list(AgentStreams agents, ReconnectGrace grace, String nodeId, ListSavedLogs query)
             throws InterruptedException {
         AgentResult result = agents.listSavedLogs(nodeId, query);
-        while (!result.status().isOk() && grace.awaitRetry(nodeId)) {
+        while (!result.hasResponse() && !result.isAgentTooOld() && grace.awaitRetry(nodeId)) {
             result = agents.listSavedLogs(nodeId, query);
         }
         return result;

@@ -1,7 +1,5 @@
 package dev.mure.manager.api.streams;
 
-import dev.mure.features.Feature;
-import dev.mure.features.LogMatcher;
 import dev.mure.features.LogWindow;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.KnownLeader;
@@ -177,12 +175,6 @@ public final class TaskLogs {
                         + " tasks can be read at a time: specify a task to read any of the others");
                 return false;
             }
-            if (range.getIgnoreCase()) {
-                snapshot.node(task.getNodeId())
-                        .filter(node -> !Feature.LOG_SEARCH_IGNORING_CASE.isSupportedBy(node.getDescription()))
-                        .ifPresent(node -> reportProblem("node " + node.getName()
-                                + " has an older agent: lines that differ in case may be missing"));
-            }
             merger.add(task.getId(), ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
             threads.execute(() -> streamLog(task));
             return true;
@@ -219,7 +211,7 @@ public final class TaskLogs {
                 throws StreamBrokenException, InterruptedException {
             Optional<LogPosition> position = from;
             LogPart.Builder part = LogPart.newBuilder().setRange(range).setSearch(selection.isSearch());
-            // Older agents send the whole log, so the context is cut out here too.
+            // Agents of the previous release send the whole log, so the context is cut out here too.
             Optional<LogWindow> window = Optional.empty();
             if (selection.request().hasContext()) {
                 part.setContext(selection.request().getContext());
@@ -243,7 +235,7 @@ public final class TaskLogs {
                         for (LogLines lines : window.isPresent()
                                 ? window.get().next(output.getLog())
                                 : List.of(output.getLog())) {
-                            merger.put(task.getId(), matching(lines));
+                            merger.put(task.getId(), lines);
                             Optional<LogPosition> last = lastPosition(lines);
                             position = last.isPresent() ? last : position;
                         }
@@ -271,16 +263,6 @@ public final class TaskLogs {
                 return agents.open(task, request);
             }
             return agents.openWhenConnected(task, request);
-        }
-
-        /** Older agents do not filter. */
-        private LogLines matching(LogLines lines) {
-            if (!selection.isSearch()) {
-                return lines;
-            }
-            LogMatcher matcher = new LogMatcher(range);
-            return lines.toBuilder().clearLines()
-                    .addAllLines(lines.getLinesList().stream().filter(matcher::matches).toList()).build();
         }
 
         /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */

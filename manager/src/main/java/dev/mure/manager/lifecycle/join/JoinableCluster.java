@@ -67,25 +67,9 @@ public final class JoinableCluster {
         String awaited =
                 "admission as a manager, for which the leader must reach " + request.getRole().getRaftAddress();
         callWithRetry("requesting admission", awaited, timeout, fatalError, stub -> {
-            Optional<GetDataKeysResponse> response = fetchDataKeys(stub, keysRequest);
-            if (response.isPresent()) {
-                storeDataKeys(response.get(), keys);
-            }
+            storeDataKeys(stub.getDataKeys(keysRequest), keys);
             return stub.admitManager(request.toBuilder().setDataKeyId(keys.ring().newestId()).build());
         });
-    }
-
-    /** Returns empty if the leader's version predates data keys; its log is not encrypted. */
-    private static Optional<GetDataKeysResponse> fetchDataKeys(PeerGrpc.PeerBlockingStub stub,
-            GetDataKeysRequest keysRequest) {
-        try {
-            return Optional.of(stub.getDataKeys(keysRequest));
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return Optional.empty();
-            }
-            throw e;
-        }
     }
 
     private static void storeDataKeys(GetDataKeysResponse response, DataKeys keys) throws IOException {

@@ -4,7 +4,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.docker.StackLabel;
 import dev.mure.features.DomainNames;
 import dev.mure.manager.planning.certificates.CertificateSource;
-import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
@@ -44,10 +43,6 @@ public final class DomainChecks {
      */
     public static void check(ClusterState state, String serviceId, ServiceSpec before, ServiceSpec after,
             boolean takesOver) throws RejectedException {
-        if (takesOver && !DomainHandover.isSupported(state)) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "a domain can't be moved while a manager runs an older version: upgrade all managers first");
-        }
         List<Domain> added = after.getEndpoint().getDomainsList().stream()
                 .filter(domain -> !before.getEndpoint().getDomainsList().contains(domain)).toList();
         checkNewPorts(state, serviceId, before, after);
@@ -84,7 +79,7 @@ public final class DomainChecks {
     }
 
     /** Rejects an option that an older agent would ignore while it serves domains. */
-    static void requireAgents(ClusterState state, int level, String option) throws RejectedException {
+    private static void requireAgents(ClusterState state, int level, String option) throws RejectedException {
         List<String> older = state.nodes().stream()
                 .filter(node -> TaskStates.isProxying(node) && DomainPorts.canServe(node)
                         && node.getDescription().getFeatureLevel() < level)

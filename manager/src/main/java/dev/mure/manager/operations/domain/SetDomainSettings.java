@@ -1,6 +1,5 @@
 package dev.mure.manager.operations.domain;
 
-import dev.mure.features.Feature;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.certificates.CertificateObjects;
@@ -52,9 +51,6 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
                 RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
         DomainSettings before = cluster.getDomainSettings();
         DomainSettings.Builder settings = applyTo(before);
-        if (settings.getProxyProtocol() && !before.getProxyProtocol()) {
-            DomainChecks.requireAgents(pending, Feature.PROXY_PROTOCOL.level(), "proxy-protocol");
-        }
         String directory = CertificateSource.directory(settings.build());
         AcmeAccount stored = CertificateObjects.account(pending, directory).orElseGet(AcmeAccount::getDefaultInstance);
         AcmeAccount account = applyTo(stored, directory);

@@ -56,28 +56,22 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
             Network network = removed.get().getNetwork();
             return result(pending, removed.get().getId(), network, List.of(), List.of());
         }
-        Optional<String> noLayoutReason = NetworkLayouts.unsupportedReason(pending);
         boolean attachable = request.getNetwork().getAttachable();
         Optional<AddressRange> given = givenRange(allocated);
         AllocatedRanges withMesh = given.map(allocated::with).orElse(allocated).withMesh(given.isEmpty())
                 .orElseThrow(() -> noFreeRange(allocated));
-        boolean large = noLayoutReason.isEmpty() && (attachable || NetworkLayouts.needsLargeRange(pending));
+        boolean large = attachable || NetworkLayouts.needsLargeRange(pending);
         AddressRange range = given.or(() -> withMesh.freeForNetwork(large)).orElseThrow(() -> noFreeRange(allocated));
         List<Mutation> mutations = new ArrayList<>();
         if (!withMesh.mesh().equals(cluster.getMeshSubnet())) {
             mutations.add(
                     Mutation.newBuilder().setPutCluster(cluster.toBuilder().setMeshSubnet(withMesh.mesh())).build());
         }
-        Network.Builder network = settings().setSubnet(range.toString());
-        SubnetLayout layout = new SubnetLayout(range);
-        if (noLayoutReason.isEmpty()) {
-            layout = given.isPresent()
-                    ? SubnetLayout.forNew(range, attachable)
-                    : NetworkLayouts.forAllocated(pending, allocated.pool(), range, attachable);
-            network.setLayout(NetworkLayouts.toStored(layout));
-        }
-        return result(pending, id, network.build(), mutations,
-                capacityWarning(pending, allocated.pool(), layout, noLayoutReason));
+        SubnetLayout layout = given.isPresent()
+                ? SubnetLayout.forNew(range, attachable)
+                : NetworkLayouts.forAllocated(pending, allocated.pool(), range, attachable);
+        Network network = settings().setSubnet(range.toString()).setLayout(NetworkLayouts.toStored(layout)).build();
+        return result(pending, id, network, mutations, capacityWarning(pending, allocated.pool(), layout));
     }
 
     /** True if a removed network no longer suits the pool or the cluster's size, which may be why it was removed. */
@@ -106,16 +100,11 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                 .addAllOptions(sortedByKey(request.getNetwork().getOptionsList()));
     }
 
-    private List<String> capacityWarning(ClusterState pending, AddressPool pool, SubnetLayout layout,
-            Optional<String> noLayoutReason) {
+    private List<String> capacityWarning(ClusterState pending, AddressPool pool, SubnetLayout layout) {
         if (!request.getNetwork().getSubnet().isEmpty()) {
             return List.of();
         }
         String network = "network " + request.getName();
-        if (noLayoutReason.isPresent()) {
-            return List.of(network + " has virtual IPs for " + layout.maxServices() + " services only, because "
-                    + noLayoutReason.get() + ": for more, create it again when all nodes run this version");
-        }
         boolean scarce = pool.maskLength() == 0 && layout.range().prefix() > SubnetLayout.LARGE_PREFIX;
         if (layout.maxNodes() < NetworkLayouts.wantedNodes(pending)) {
             return List.of(network + " has addresses for " + layout.maxNodes() + " nodes only"

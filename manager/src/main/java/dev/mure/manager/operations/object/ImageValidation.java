@@ -1,7 +1,6 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.docker.text.ByteSize;
-import dev.mure.features.Feature;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -14,9 +13,7 @@ import dev.mure.spec.StackValidation;
 import dev.mure.v1.Blob;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageOrigin;
-import dev.mure.v1.Node;
 import dev.mure.v1.UploadStart;
-import java.util.List;
 import java.util.regex.Pattern;
 
 /** Validates the requests that push an image. */
@@ -40,7 +37,6 @@ public final class ImageValidation {
         RequestChecks.require(
                 start.getBlobsList().stream().anyMatch(blob -> blob.getDigest().equals(start.getContent().getDigest())),
                 "blobs: the image's config is missing: list it with the layers");
-        requireCurrentManagers(state);
     }
 
     static void checkImage(ClusterState state, String name, ImageContent content) throws RejectedException {
@@ -77,14 +73,5 @@ public final class ImageValidation {
     private static void checkSize(String name, long bytes) throws RejectedException {
         RequestChecks.require(bytes >= 0 && bytes <= ImageLimits.MAX_IMAGE_BYTES, "image " + name + " is larger than "
                 + ByteSize.format(ImageLimits.MAX_IMAGE_BYTES) + ", the limit of a pushed image: use a registry");
-    }
-
-    /** The commit would be rejected too, but only after the whole upload. */
-    private static void requireCurrentManagers(ClusterState state) throws RejectedException {
-        List<String> older = state.managersWithout(Feature.PUSHED_IMAGES).stream().map(Node::getName).sorted().toList();
-        if (!older.isEmpty() && state.featureLevel() < Feature.PUSHED_IMAGES.level()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "pushing an image needs a newer version on " + String.join(", ", older));
-        }
     }
 }

@@ -80,18 +80,18 @@ record RestorePlacement(ClusterState state, List<String> volumes) {
 
     /** Downloading straight to the target saves a copy. */
     private static void downloadTo(Node target, VolumeRestore.Builder restore) {
-        if (canDownload(target, restore.getDestination(), restore.getRepositoryNumber())) {
+        if (canDownload(target, restore.getDestination())) {
             restore.setNodeId(target.getId());
         }
         for (RestoreAlternative.Builder alternative : restore.getAlternativesBuilderList()) {
-            if (canDownload(target, alternative.getDestination(), alternative.getRepositoryNumber())) {
+            if (canDownload(target, alternative.getDestination())) {
                 alternative.setNodeId(target.getId());
             }
         }
     }
 
-    private static boolean canDownload(Node node, BackupDestination destination, int repositoryNumber) {
-        return !destination.getS3().isEmpty() && BackupNodes.findResticProblem(node, repositoryNumber).isEmpty();
+    private static boolean canDownload(Node node, BackupDestination destination) {
+        return !destination.getS3().isEmpty() && BackupNodes.findResticProblem(node).isEmpty();
     }
 
     private String source(String requested) throws RejectedException {

@@ -2,7 +2,6 @@ package dev.mure.manager.operations.object;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.docker.StackLabel;
-import dev.mure.features.Feature;
 import dev.mure.manager.operations.LabelChange;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
@@ -95,8 +94,7 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
             if (!service.getRemoved() && !service.hasOneOff() && !updatedSpec.equals(spec)) {
                 // Only a deployment runs a stack's job, which is typically a migration.
                 boolean keepsRun = service.hasJob() && !service.hasSchedule()
-                        && StackLabel.stackOf(service.getLabelsList()).isPresent()
-                        && pending.canUseLevel(Feature.CONTINUED_RUNS.level());
+                        && StackLabel.stackOf(service.getLabelsList()).isPresent();
                 DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
                         .setService(service.getId())
                         .setSpecVersion(service.getSpecVersion())

@@ -46,8 +46,7 @@ public record VerifyVolumeBackups(String volume, IdSource ids) implements Decisi
 
     private void start(ClusterState state, VolumeBackups backups, BackupLocation.Builder location) {
         Optional<Node> reader = BackupNodes.reader(state, backups, location.build());
-        Optional<String> problem = BackupNodes.findReadProblem(state, reader, location.build())
-                .or(() -> reader.flatMap(BackupNodes::findOlderAgent));
+        Optional<String> problem = BackupNodes.findReadProblem(state, reader, location.build());
         if (problem.isPresent()) {
             BackupChecks.endVerification(location, problem.get());
         } else {

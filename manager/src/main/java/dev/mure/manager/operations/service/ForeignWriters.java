@@ -237,7 +237,7 @@ public final class ForeignWriters {
             Set<String> reporting = new HashSet<>();
             survey.copiesOf(start.mount.getSource()).forEach(copy -> reporting.add(copy.node().getId()));
             for (Node node : state.nodes()) {
-                // An older agent responds without the paths.
+                // An agent without access to its engine's files responds without the paths.
                 boolean silent = survey.silentNodeIds().contains(node.getId()) || (start.isPath()
                         && VolumeSurvey.includes(node) && !reporting.contains(node.getId()));
                 if (silent && start.client.mayRunOn(node) && !unknownVolumes.contains(start.mount.getSource())) {

@@ -1,7 +1,6 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.features.Feature;
 import dev.mure.manager.operations.service.PinnedFiles;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.service.Rotations;
@@ -80,15 +79,11 @@ final class FileConsumers {
 
     /**
      * Updates a job to the current versions without running it again, because its owner decides when it runs and its
-     * work cannot be rolled back. Returns false if an older manager does not support that.
+     * work cannot be rolled back.
      */
-    boolean updateJob(TransactionBuilder transaction, Service job) throws RejectedException {
-        if (!transaction.state().canUseLevel(Feature.CONTINUED_RUNS.level())) {
-            return false;
-        }
+    void updateJob(TransactionBuilder transaction, Service job) throws RejectedException {
         ServiceSpec spec = withCurrentVersions(new ServiceViews(transaction.state()).spec(job));
         new ServiceChanges(transaction).rotate(job, ServiceVersion.newBuilder().setSpec(spec).build());
-        return true;
     }
 
     /** Returns the spec with the current versions. */

@@ -141,7 +141,7 @@ record JobRollback(TransactionBuilder transaction) {
     /** Gives a job the versions of its secrets and configs that the rollback has made current again. */
     void restoreFiles(Service job, FileConsumers consumers) {
         try {
-            boolean _ = consumers.updateJob(transaction, job);
+            consumers.updateJob(transaction, job);
         } catch (RejectedException rejection) {
             // Nothing runs with the withdrawn content, so this must not block the rollback.
             log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), rejection.getMessage());

@@ -27,7 +27,7 @@ record StackDomains(TransactionBuilder transaction, boolean rollingBack) {
         List<Service> owners = ServiceDomain.requestedIn(spec).stream()
                 .flatMap(domain -> ServiceDomain.ownerOf(state, domain).stream())
                 .filter(owner -> !owner.getName().equals(spec.getName())).toList();
-        return !owners.isEmpty() && stack.isPresent() && DomainHandover.isSupported(state)
+        return !owners.isEmpty() && stack.isPresent()
                 && owners.stream().allMatch(owner -> StackLabel.belongsTo(owner.getLabelsList(), stack.get()));
     }
 
@@ -53,8 +53,7 @@ record StackDomains(TransactionBuilder transaction, boolean rollingBack) {
                 .map(service -> ServiceDomain.servedBy(transaction.state(), service)).orElse(List.of());
         // Called for each pair of steps, and most services serve no domain.
         List<String> claimed = served.isEmpty() ? List.of() : claimedAddresses(other);
-        if (claimed.isEmpty() || other.getServiceName().equals(step.getServiceName())
-                || !DomainHandover.isSupported(transaction.state())) {
+        if (claimed.isEmpty() || other.getServiceName().equals(step.getServiceName())) {
             return List.of();
         }
         List<String> kept = claimedAddresses(step);

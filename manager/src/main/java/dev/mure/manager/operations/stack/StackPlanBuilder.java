@@ -215,14 +215,9 @@ final class StackPlanBuilder {
 
     /** Updates a job that is not in the stack's files. It needs no step, because nothing is started. */
     private void updateJob(Service job) throws RejectedException {
-        if (consumers.updateJob(transaction, job)) {
-            response.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
-                    .setReason(usageReason(job) + "; the job is not run again");
-            return;
-        }
-        consumers.outdatedFiles(job).forEach(file -> warnings.add("job " + job.getName() + " keeps the old content of "
-                + file + ", since a manager is older or unreachable: '" + file.updateCommand()
-                + "' runs it with the new content"));
+        consumers.updateJob(transaction, job);
+        response.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
+                .setReason(usageReason(job) + "; the job is not run again");
     }
 
     private String usageReason(Service consumer) {

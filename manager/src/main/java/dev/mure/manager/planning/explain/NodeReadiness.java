@@ -125,9 +125,9 @@ public final class NodeReadiness {
                 && (EffectiveTaskState.mayBeRunning(state, task) || !SlotCauses.isServing(state, slot));
     }
 
-    /** After a quick reboot, the state lists tasks as running that are gone. Older agents do not list theirs. */
+    /** After a quick reboot, the state lists tasks as running that are gone. */
     private boolean isBack(Task task) {
-        boolean gone = agent.filter(AgentResponse::hasReadinessChecked).map(AgentResponse::getReadinessChecked)
+        boolean gone = agent.map(AgentResponse::getReadinessChecked)
                 .filter(checked -> !checked.getRunningTaskIdsList().contains(task.getId())).isPresent();
         return EffectiveTaskState.isRunning(state, task) && !gone && !TaskStates.failsCheck(task)
                 && !SlotCauses.mayBeCrashLooping(task, nowMillis);

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.images;
 
-import dev.mure.features.Feature;
+import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ImageContent;
@@ -28,8 +28,7 @@ public final class ImageCopies {
     /** True if the node's agent has an image store, and the node is not down, held or leaving. */
     public static boolean canStoreImages(Node node) {
         return HeldNodes.isReadyAndNotHeld(node) && !node.getLeaving()
-                && node.getDescription().getRuntime().equals("docker")
-                && Feature.PUSHED_IMAGES.isSupportedBy(node.getDescription());
+                && node.getDescription().getRuntime().equals("docker") && !AgentCompatibility.isTooOld(node);
     }
 
     /** True if the node can store images, and has a copy of this one or the disk space for it. */
@@ -62,8 +61,7 @@ public final class ImageCopies {
 
     /** True if the node has a copy and is neither down nor held. */
     public static boolean isSource(Node node, String digest) {
-        return HeldNodes.isReadyAndNotHeld(node) && hasCopy(node, digest)
-                && Feature.PUSHED_IMAGES.isSupportedBy(node.getDescription());
+        return HeldNodes.isReadyAndNotHeld(node) && hasCopy(node, digest) && !AgentCompatibility.isTooOld(node);
     }
 
     /**
@@ -119,14 +117,10 @@ public final class ImageCopies {
         return NodeImages.newBuilder().addAllStored(stored).addAllTooLarge(tooLarge).addAllFailing(failing).build();
     }
 
-    /**
-     * Returns the mutation that records a node's images; empty if they are unchanged, or if recording them would raise
-     * the cluster's feature level without a user's request.
-     */
+    /** Returns the mutation that records a node's images; empty if they are unchanged. */
     public static Optional<Mutation> update(ClusterState state, String nodeId, NodeImages images) {
         return state.node(nodeId)
-                .filter(node -> state.featureLevel() >= Feature.PUSHED_IMAGES.level()
-                        && !node.getImages().equals(images))
+                .filter(node -> !node.getImages().equals(images))
                 .map(_ -> setImages(nodeId, images));
     }
 

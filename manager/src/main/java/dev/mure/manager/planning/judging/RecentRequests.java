@@ -22,10 +22,8 @@ record RecentRequests(RequestCounts lastMinute, RequestCounts lastTenMinutes) {
         Map<Key, RecentRequests> sums = new HashMap<>();
         for (RequestsCounted response : responses) {
             for (RevisionRequests counts : response.getRevisionsList()) {
-                // An older agent has only the total, which covers at least as long.
                 sums.merge(new Key(counts.getServiceId(), counts.getRevision()),
-                        new RecentRequests(counts.getLastMinute(),
-                                counts.hasLastTenMinutes() ? counts.getLastTenMinutes() : counts.getTotal()),
+                        new RecentRequests(counts.getLastMinute(), counts.getLastTenMinutes()),
                         RecentRequests::plus);
             }
         }

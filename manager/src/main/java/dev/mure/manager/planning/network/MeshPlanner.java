@@ -70,7 +70,7 @@ public final class MeshPlanner implements Planner {
         return false;
     }
 
-    /** Only the agent knows of stopped containers. Older agents never ask, and could not rebuild their bridges. */
+    /** Only the agent knows of stopped containers. */
     private static boolean wantsLowerNumber(Node node) {
         return node.getDescription().getNetworks().getWantsLowerNumber();
     }

@@ -1,18 +1,16 @@
 package dev.mure.manager.planning.network;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.node.MeshNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
 import dev.mure.node.SubnetLayout;
 import dev.mure.spec.AddressPool;
-import dev.mure.v1.Mesh;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkLayout;
 import dev.mure.v1.Node;
 import java.util.Optional;
 
-/** Chooses the subnet layouts that networks store. Older managers and agents do not support them. */
+/** Chooses the subnet layouts that networks store. */
 public final class NetworkLayouts {
 
     /** Above this number of nodes, networks get space for half as many again. */
@@ -60,26 +58,6 @@ public final class NetworkLayouts {
     public static NetworkLayout toStored(SubnetLayout subnets) {
         return NetworkLayout.newBuilder().setVirtualIpPrefix(subnets.virtualIpPrefix())
                 .setNodePrefix(subnets.nodePrefix())
-                .build();
-    }
-
-    /** Returns the reason why a new network cannot store its layout; empty if it can. */
-    public static Optional<String> unsupportedReason(ClusterState state) {
-        if (!state.canUseLevel(Feature.NETWORK_LAYOUTS.level())) {
-            return Optional.of("a manager is older or does not answer");
-        }
-        return state.nodes().stream()
-                .filter(node -> MeshNodes.problem(node).isEmpty()
-                        && !Feature.NETWORK_LAYOUTS.isSupportedBy(node.getDescription()))
-                .findFirst()
-                .map(node -> "the agent of " + node.getName() + " is older");
-    }
-
-    /** Returns the mesh without the networks that an older agent would lay out wrongly. */
-    public static Mesh forOlderAgents(Mesh mesh) {
-        return mesh.toBuilder().clearNetworks()
-                .addAllNetworks(
-                        mesh.getNetworksList().stream().filter(network -> !network.getNetwork().hasLayout()).toList())
                 .build();
     }
 }

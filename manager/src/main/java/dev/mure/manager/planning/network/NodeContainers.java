@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.network;
 
-import dev.mure.features.NewFields;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.Mutation;
@@ -12,17 +11,13 @@ public final class NodeContainers {
 
     private NodeContainers() {}
 
-    /**
-     * Returns the mutation that stores the containers; empty if they are unchanged, or if storing them would raise the
-     * cluster's feature level without a user's request.
-     */
+    /** Returns the mutation that stores the containers; empty if they are unchanged. */
     public static Optional<Mutation> update(ClusterState state, String nodeId, AttachedContainers containers) {
         return state.node(nodeId)
                 .filter(node -> !node.getContainers().equals(containers))
                 .map(_ -> Mutation.newBuilder()
                         .setSetNodeContainers(
                                 SetNodeContainers.newBuilder().setNodeId(nodeId).setContainers(containers))
-                        .build())
-                .filter(mutation -> NewFields.of(mutation).level() <= state.featureLevel());
+                        .build());
     }
 }

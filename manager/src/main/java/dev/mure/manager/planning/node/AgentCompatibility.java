@@ -6,6 +6,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -54,6 +55,11 @@ public final class AgentCompatibility {
         return Collections.disjoint(agent.getUnsupportedList(), required.names())
                 ? Optional.empty()
                 : Optional.of(PlacementFailure.UNSUPPORTED);
+    }
+
+    /** True if the node's agent is older than the previous release. It keeps its tasks, but is given no work. */
+    public static boolean isTooOld(Node node) {
+        return node.hasDescription() && node.getDescription().getFeatureLevel() < FeatureLevel.MINIMUM;
     }
 
     /** True if the agent can proxy this published port. */

@@ -17,7 +17,7 @@ import java.util.Optional;
  * Decides which of the agents that run on copies of one data directory has the node. An agent that connects while
  * another has a live session is refused. It stays refused after that session ends, until a user gives it the node.
  *
- * <p>Refused agents are recorded in the node's enrolment, which older managers store without a higher feature level.
+ * <p>Refused agents are recorded in the node's enrolment.
  */
 public final class RefusedAgents {
 

@@ -25,15 +25,14 @@ import java.util.stream.Stream;
 
 /**
  * Finds the resources that one service of a stack takes over from another, for example after a rename or when a proxy
- * is added in front: a published port, a domain, or the volume of a service that is being removed. The new owner must
- * wait for the resource regardless of the compose files, because two services cannot share a port or domain and must
- * not write to the same database. A domain needs that only while a manager is too old for a {@link DomainHandover}.
+ * is added in front: a published port, or the volume of a service that is being removed. The new owner must wait for
+ * the resource regardless of the compose files, because two services cannot share a port and must not write to the same
+ * database. A domain needs no wait, because it has a {@link DomainHandover}.
  */
 public final class ResourceHandovers {
 
     private final SortedMap<HostPort, String> releasedPorts = new TreeMap<>();
     private final SortedMap<String, List<String>> releasedVolumes = new TreeMap<>();
-    private final SortedMap<String, String> releasedDomains = new TreeMap<>();
     /** The services that give up their last domain, and with it their claim to the nodes' ports for domains. */
     private final List<String> releasingDomainPorts = new ArrayList<>();
     private final Set<HostPort> domainPorts;
@@ -58,11 +57,7 @@ public final class ResourceHandovers {
         SortedSet<HostPort> retained = ports(step.getNext().getSpec());
         ports(current).stream().filter(port -> !retained.contains(port))
                 .forEach(port -> releasedPorts.put(port, step.getServiceName()));
-        List<String> retainedDomains = domains(step.getNext().getSpec());
-        domains(current).stream().filter(domain -> !retainedDomains.contains(domain))
-                .filter(_ -> !DomainHandover.isSupported(state))
-                .forEach(domain -> releasedDomains.put(domain, step.getServiceName()));
-        if (retainedDomains.isEmpty() && !domains(current).isEmpty()) {
+        if (domains(step.getNext().getSpec()).isEmpty() && !domains(current).isEmpty()) {
             releasingDomainPorts.add(step.getServiceName());
         }
         if (step.getGoes()) {
@@ -75,15 +70,13 @@ public final class ResourceHandovers {
     private List<String> previousOwners(StackStep step) {
         ServiceSpec next = step.getNext().getSpec();
         List<String> alreadyMounted = writableVolumes(currentSpec(state, step.getServiceName()));
-        List<String> domains = domains(next);
         SortedSet<HostPort> ports = ports(next);
         boolean publishesDomainPort = ports.stream().anyMatch(domainPorts::contains);
-        if (!domains.isEmpty()) {
+        if (!domains(next).isEmpty()) {
             ports.addAll(domainPorts);
         }
         return Stream.of(
                 ports.stream().flatMap(port -> Optional.ofNullable(releasedPorts.get(port)).stream()),
-                domains.stream().flatMap(domain -> Optional.ofNullable(releasedDomains.get(domain)).stream()),
                 releasingDomainPorts.stream().filter(_ -> publishesDomainPort),
                 writableVolumes(next).stream().filter(volume -> !alreadyMounted.contains(volume))
                         .flatMap(volume -> releasedVolumes.getOrDefault(volume, List.of()).stream()))

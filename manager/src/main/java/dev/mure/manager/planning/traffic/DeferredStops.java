@@ -104,8 +104,7 @@ public final class DeferredStops {
 
     /**
      * Returns the maximum time that stopping a task of the service takes in addition to its grace period. Shutdown
-     * delay and drain period are summed, because an agent that is older, or was restarted in between, does not overlap
-     * them.
+     * delay and drain period are summed, because an agent that was restarted in between does not overlap them.
      */
     public static long maxStopDelayMillis(Service service) {
         EndpointSpec endpoint = service.getEndpoint();

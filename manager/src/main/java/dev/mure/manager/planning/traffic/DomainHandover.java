@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.traffic;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.features.Feature;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
@@ -22,11 +21,6 @@ import java.util.TreeSet;
 public final class DomainHandover {
 
     private DomainHandover() {}
-
-    /** True if no manager is older, and would route a pending domain or leave its handover unfinished. */
-    public static boolean isSupported(ClusterState state) {
-        return state.managersWithout(Feature.DOMAIN_HANDOVER).isEmpty();
-    }
 
     /** Marks as pending those domains of a service that is about to be stored which another service serves. */
     public static Service.Builder markPending(ClusterState state, Service.Builder service) {

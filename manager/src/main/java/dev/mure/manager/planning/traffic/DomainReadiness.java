@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.traffic;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
@@ -86,12 +85,9 @@ public final class DomainReadiness {
                 .filter(RolloutStates::isUnfinished).isPresent();
     }
 
-    /** True if the task runs and has accepted a connection at the port, or its agent is too old to tell. */
+    /** True if the task runs and has accepted a connection at the port. */
     private boolean accepts(Task task, int port) {
-        return TaskStates.isRunning(task) && (task.getStatus().getContainer().getOpenPortsList().contains(port)
-                || state.node(task.getNodeId())
-                        .filter(node -> !Feature.DOMAIN_PROBES.isSupportedBy(node.getDescription()))
-                        .isPresent());
+        return TaskStates.isRunning(task) && task.getStatus().getContainer().getOpenPortsList().contains(port);
     }
 
     /** Returns the domains, with the task's targets, on whose port the task's agent finds nothing listening. */

@@ -1,12 +1,10 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.planning.network.MeshView;
-import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.spec.TaskHostnames;
-import dev.mure.v1.Domain;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.RemovedNode;
 import dev.mure.v1.Route;
@@ -24,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * All routing data that agents receive; also builds the messages that take an agent from one snapshot to another.
@@ -37,41 +34,6 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
 
     public static final RouteSnapshot NONE =
             new RouteSnapshot(Map.of(), List.of(), Mesh.getDefaultInstance(), Set.of());
-
-    /** Returns the routes for an agent that does not support stored network layouts. */
-    public RouteSnapshot withoutLayouts() {
-        return new RouteSnapshot(services, removedNodes, NetworkLayouts.forOlderAgents(mesh), nodeNames);
-    }
-
-    /** Returns the routes for an agent that does not support domains. */
-    public RouteSnapshot withoutDomains() {
-        Map<String, Route> supported = services.values().stream()
-                .filter(route -> route.getPortsCount() + route.getNetworksCount() > 0 || route.hasContainers())
-                .collect(Collectors.toMap(Route::getServiceId, route -> route.getDomainsCount() == 0
-                        ? route
-                        : route.toBuilder().clearDomains().clearShare().build()));
-        return new RouteSnapshot(supported, removedNodes, mesh, nodeNames);
-    }
-
-    /**
-     * Returns the routes for an agent that would ignore allow lists. Their domains get a password that does not exist,
-     * so that it serves them to nobody.
-     */
-    public RouteSnapshot withoutAllowLists() {
-        Map<String, Route> locked = new HashMap<>(services);
-        for (Route route : services.values()) {
-            for (int i = 0; i < route.getDomainsCount(); i++) {
-                Domain domain = route.getDomains(i);
-                if (domain.getAllowCount() > 0) {
-                    locked.put(route.getServiceId(), locked.getOrDefault(route.getServiceId(), route).toBuilder()
-                            .setDomains(i, domain.toBuilder().clearAllow().clearAllowPreflight().clearRedirect()
-                                    .setBasicAuth("(no secret has this name)"))
-                            .build());
-                }
-            }
-        }
-        return new RouteSnapshot(locked, removedNodes, mesh, nodeNames);
-    }
 
     /** True if the nodes have to answer a probe or an ACME challenge. */
     public boolean hasChallenges() {
@@ -176,12 +138,8 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                 changedSince(NONE, UnaryOperator.identity()));
     }
 
-    /**
-     * Returns the incremental update for an agent that has an older snapshot; at least one message.
-     *
-     * @param supportsTargetChanges true if the agent supports {@link TargetChanges}
-     */
-    public List<Routes> diffFrom(RouteSnapshot previous, long index, boolean supportsTargetChanges) {
+    /** Returns the incremental update for an agent that has an older snapshot; at least one message. */
+    public List<Routes> diffFrom(RouteSnapshot previous, long index) {
         Routes.Builder first = Routes.newBuilder();
         previous.services.keySet().stream().filter(id -> !services.containsKey(id)).sorted()
                 .forEach(first::addRemovedServiceIds);
@@ -190,8 +148,7 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
         if (!mesh.equals(previous.mesh)) {
             first.setMesh(mesh);
         }
-        return toMessages(index, first,
-                changedSince(previous, route -> supportsTargetChanges ? previous.deltaEncode(route) : route));
+        return toMessages(index, first, changedSince(previous, previous::deltaEncode));
     }
 
     private List<Route> changedSince(RouteSnapshot previous, UnaryOperator<Route> encoder) {

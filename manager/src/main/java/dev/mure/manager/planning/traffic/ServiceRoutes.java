@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.Slot;
@@ -144,15 +143,9 @@ public final class ServiceRoutes {
                 .setRevision(service.getEndpoint().getDomainsCount() > 0 ? task.getRevision() : 0)
                 .addAllTargetPorts(targets.differing(task))
                 .setTrafficAddress(node.getDescription().getTrafficAddress())
-                .setDatagrams(supportsDatagrams(node, service));
-    }
-
-    private static boolean supportsDatagrams(Node node, Service service) {
-        return service.getEndpoint().getPortsList().stream()
-                .filter(port -> port.getProtocol() == PortConfig.Protocol.UDP)
-                .findAny()
-                .filter(port -> AgentCompatibility.supportsPort(node.getDescription(), port))
-                .isPresent();
+                // Agents of the previous release send no datagrams to other targets.
+                .setDatagrams(service.getEndpoint().getPortsList().stream()
+                        .anyMatch(port -> port.getProtocol() == PortConfig.Protocol.UDP));
     }
 
     private static List<RouteNetwork> networks(ClusterState state, Service service) {

@@ -9,7 +9,6 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.Service;
 import dev.mure.v1.TargetPort;
 import dev.mure.v1.Task;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -47,18 +46,9 @@ public final class TaskTargets {
         return differing(task).isEmpty() ? service.getEndpoint() : recorded(task).applyTo(service.getEndpoint());
     }
 
-    /**
-     * Returns the ports at which the task's agent accepts connections for it: its own targets, then the current ones,
-     * which older agents use for every task.
-     */
+    /** Returns the ports at which the task's agent accepts connections for it. */
     public List<IngressPort> reachablePorts(Task task) {
-        List<IngressPort> currentPorts = DomainPorts.withTargets(service.getEndpoint());
-        if (differing(task).isEmpty()) {
-            return currentPorts;
-        }
-        List<IngressPort> ports = new ArrayList<>(DomainPorts.withTargets(endpointOf(task)));
-        ports.addAll(currentPorts);
-        return ports.stream().distinct().toList();
+        return DomainPorts.withTargets(endpointOf(task));
     }
 
     private TargetPorts recorded(Task task) {

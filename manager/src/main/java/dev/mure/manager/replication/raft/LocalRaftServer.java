@@ -258,12 +258,13 @@ final class LocalRaftServer implements LogDamageDetector.Log, AutoCloseable {
      * Blocks until the response arrives.
      *
      * @return the peer's history
-     * @throws IOException also from a peer that reports no history, because a ping is a request for a nonexistent group
+     * @throws IOException also if the response has no history
      */
-    Optional<ManagerHistory> ping(String peerId, ManagerHistory history) throws IOException {
+    ManagerHistory ping(String peerId, ManagerHistory history) throws IOException {
         Duration electionTimeout = Duration.ofMillis(division.properties().minRpcTimeoutMs());
         return HistoryGate.historyIn(server.getServerRpc()
-                .requestVote(HistoryGate.attach(PeerTimeouts.ping(peerId(), peerId, electionTimeout), history)));
+                .requestVote(HistoryGate.attach(PeerTimeouts.ping(peerId(), peerId, electionTimeout), history)))
+                .orElseThrow(() -> new IOException("manager " + peerId + " reported no history"));
     }
 
     @Override

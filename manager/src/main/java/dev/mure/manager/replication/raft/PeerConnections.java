@@ -106,7 +106,7 @@ final class PeerConnections implements AutoCloseable {
         return threads.computeIfPresent(peer, (id, thread) -> otherVoters().contains(id) ? thread : null) != null;
     }
 
-    /** Returns true if the peer responded. An older release responds with an error about an unknown group. */
+    /** Returns true if the peer responded, even with an error. */
     private boolean ping(String peer) {
         long startNanos = System.nanoTime();
         try {

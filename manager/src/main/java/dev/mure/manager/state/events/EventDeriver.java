@@ -3,7 +3,6 @@ package dev.mure.manager.state.events;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
-import dev.mure.features.Feature;
 import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -409,9 +408,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         Optional<NamedObject> old = before.object(id).filter(object -> !object.getSuperseded());
         Optional<NamedObject> current = after.object(id).filter(object -> !object.getSuperseded());
         String type = current.or(() -> old).map(NamedObject::getKindCase).map(EventDeriver::type).orElse("");
-        // All managers must derive the same events, and older versions derive none when a network is marked as removed.
-        boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent()
-                && after.featureLevel() >= Feature.MARKED_NETWORK_EVENTS.level();
+        // A removed network is only marked as superseded until its last task has stopped.
+        boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent();
         if (type.isEmpty() || (current.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
             return Optional.empty();
         }

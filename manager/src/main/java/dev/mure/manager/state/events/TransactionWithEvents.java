@@ -1,6 +1,5 @@
 package dev.mure.manager.state.events;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.state.limits.EntryLimit;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
@@ -32,7 +31,7 @@ public record TransactionWithEvents(Transaction transaction, ApplyResult applied
             return new TransactionWithEvents(decided, applied);
         }
         List<Event> events = new EventDeriver(before, applied.state(), author).derive(applied.delta());
-        if (events.isEmpty() || !applied.state().managersWithout(Feature.EVENTS).isEmpty()) {
+        if (events.isEmpty()) {
             return new TransactionWithEvents(decided, applied);
         }
         Transaction withEvents = withEventsThatFit(decided, events);

@@ -381,11 +381,6 @@ public final class ClusterState {
         return noOps.find(id, requestDigest);
     }
 
-    /** True if the outcomes of requests that change nothing can be stored. As with events, every manager must do so. */
-    public boolean storesNoOps() {
-        return cluster.isPresent() && managersWithout(Feature.NO_OP_RECORDS).isEmpty();
-    }
-
     /** Returns the records of a snapshot, grouped by kind and in key order. They hold the {@link Originals}. */
     public Stream<SnapshotRecord> records() {
         return records(originals);

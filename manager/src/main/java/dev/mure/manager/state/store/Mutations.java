@@ -2,7 +2,6 @@ package dev.mure.manager.state.store;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.util.Durations;
-import dev.mure.features.Feature;
 import dev.mure.v1.AssignTask;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.CertificateRole;
@@ -62,6 +61,9 @@ final class Mutations {
     static final String UNKNOWN_TASK_MESSAGE = "reported by an agent, but not in the cluster state";
 
     private static final int DATA_KEY_BYTES = 32;
+
+    private static final int EVENTS_LEVEL = 7;
+    private static final int NO_OP_RECORDS_LEVEL = 13;
 
     private final StateDraft draft;
 
@@ -197,12 +199,11 @@ final class Mutations {
     }
 
     private boolean setManagerRole(SetManagerRole set) {
-        if (set.hasRole() && !Feature.EVENTS.isSupportedBy(set.getRole())) {
-            // This manager ignores events, and any member that receives its snapshot would lack them, so all members
-            // drop them.
+        // Old log entries must keep their effect: a manager below these levels made all members drop what it ignored.
+        if (set.hasRole() && set.getRole().getFeatureLevel() < EVENTS_LEVEL) {
             draft.clearEvents();
         }
-        if (set.hasRole() && !Feature.NO_OP_RECORDS.isSupportedBy(set.getRole())) {
+        if (set.hasRole() && set.getRole().getFeatureLevel() < NO_OP_RECORDS_LEVEL) {
             draft.clearNoOps();
         }
         return updateNode(set.getNodeId(), node -> {
@@ -383,7 +384,7 @@ final class Mutations {
                 && draft.node(task.getNodeId()).filter(node -> TaskStates.isRoutable(task, node)).isPresent();
     }
 
-    /** An explicit delay also serves proxies that use host ports. Specs can have one only from feature level 10. */
+    /** An explicit delay also serves proxies that use host ports. */
     private boolean hasShutdownDelay(TaskOrBuilder task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING

@@ -15,9 +15,7 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
-import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SnapshotHeader;
 import dev.mure.v1.WatchClusterRequest;
 import dev.mure.v1.WatchEventsRequest;
@@ -234,17 +232,13 @@ class EventWatchesTest {
     }
 
     @Test
-    void rejectsInvalidOrUnsupportedRequests() {
+    void rejectsInvalidRequests() {
         assertThatThrownBy(
                 () -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
                 .hasMessageStartingWith(
                         "INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
         assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: since: must be a time");
-        manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
-                .setRole(ManagerRole.newBuilder().setFeatureLevel(6))).build());
-        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder()))
-                .hasMessage("FAILED_PRECONDITION: events: needs a newer version on host-m1");
     }
 
     @Test

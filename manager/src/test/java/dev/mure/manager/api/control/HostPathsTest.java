@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Arrival;
 import dev.mure.v1.CheckHostPathsRequest;
@@ -41,26 +42,25 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
 class HostPathsTest extends SampleServicesFixture {
-    private void addAgent(String name, int level) {
+    private void addAgent(String name) {
         addNode(name, name);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(name).setSessionId("s-" + name).setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder().setHostname(name).setFeatureLevel(level)))
+                        .setDescription(
+                                NodeDescription.newBuilder().setHostname(name).setFeatureLevel(FeatureLevel.CURRENT)))
                 .build());
     }
 
     @Test
     void reportsTheEligibleNodesThatLackAPathOrCannotBeQueried() {
-        List.of("has", "lacks", "silent").forEach(name -> addAgent(name, FeatureLevel.CURRENT));
-        addAgent("older", 10);
+        List.of("has", "lacks", "silent").forEach(this::addAgent);
         Queue<String> queried = new ConcurrentLinkedQueue<>();
         manager.agents = (nodeId, query, _) -> {
             queried.add(nodeId);
             if (nodeId.equals("silent")) {
                 throw Status.DEADLINE_EXCEEDED.asException();
             }
-            return AgentResponse.newBuilder().setMissingPaths(
-                    nodeId.equals("lacks") ? query.getFindMissingPaths() : PathList.getDefaultInstance()).build();
+            return response(query, nodeId.equals("lacks") ? PathCopy.Kind.MISSING : PathCopy.Kind.CONTENT, 1);
         };
 
         CheckHostPathsResponse response = control.checkHostPaths(CheckHostPathsRequest.newBuilder()
@@ -68,25 +68,27 @@ class HostPathsTest extends SampleServicesFixture {
                 .addChecks(HostPathCheck.newBuilder().setPath("/b").addConstraints("node.id==has")).build());
 
         assertThat(response.getResults(0).getMissing().getNamesList()).containsExactly("lacks");
-        assertThat(response.getResults(0).getUnchecked().getNamesList()).containsExactly("older", "silent");
+        assertThat(response.getResults(0).getUnchecked().getNamesList()).containsExactly("silent");
         assertThat(response.getResults(1).getMissing().getCount() + response.getResults(1).getUnchecked().getCount())
                 .isZero();
         assertThat(queried).containsExactlyInAnyOrder("has", "lacks", "silent");
     }
 
-    /** Adds an agent with content at every path, one with older content, and an older agent that lacks every path. */
+    private static AgentResponse response(AgentQuery query, PathCopy.Kind kind, long changedAtSeconds) {
+        AgentResponse.Builder response = AgentResponse.newBuilder().setMissingPaths(PathList.getDefaultInstance());
+        query.getFindMissingPaths().getPathsList().forEach(path -> response.addPathCopiesBuilder().setPath(path)
+                .setKind(kind).setChangedAt(Timestamps.fromSeconds(changedAtSeconds)));
+        return response.build();
+    }
+
+    /** Adds an agent with content at every path, one with older content, and one that lacks every path. */
     private void addAgentsWithCopies() {
-        List.of("fresh", "stale").forEach(name -> addAgent(name, FeatureLevel.CURRENT));
-        addAgent("older", 17);
-        manager.agents = (nodeId, query, _) -> {
-            if (nodeId.equals("older")) {
-                return AgentResponse.newBuilder().setMissingPaths(query.getFindMissingPaths()).build();
-            }
-            AgentResponse.Builder response = AgentResponse.newBuilder().setMissingPaths(PathList.getDefaultInstance());
-            query.getFindMissingPaths().getPathsList().forEach(path -> response.addPathCopiesBuilder().setPath(path)
-                    .setKind(PathCopy.Kind.CONTENT)
-                    .setChangedAt(Timestamps.fromSeconds(nodeId.equals("fresh") ? 9 : 1)));
-            return response.build();
+        List.of("fresh", "stale", "empty").forEach(this::addAgent);
+        manager.agents = (nodeId, query, _) -> switch (nodeId) {
+            case "fresh" -> response(query, PathCopy.Kind.CONTENT, 9);
+            case "stale" -> response(query, PathCopy.Kind.CONTENT, 1);
+            case "empty" -> response(query, PathCopy.Kind.MISSING, 0);
+            default -> throw Status.DEADLINE_EXCEEDED.asException();
         };
     }
 
@@ -113,15 +115,15 @@ class HostPathsTest extends SampleServicesFixture {
         assertThat(nodesWithData("git", mounting("git", "/a"))).containsExactly("fresh");
 
         UpdateServiceResponse updated = control.updateService(UpdateServiceRequest.newBuilder().setService("git")
-                .setSpecVersion(created.getSpecVersion()).setSpec(mounting("git", "/b", "node.id==older")).build());
+                .setSpecVersion(created.getSpecVersion()).setSpec(mounting("git", "/b", "node.id==empty")).build());
         assertThat(updated.getWarningsList()).anyMatch(
                 warning -> warning.contains("/b has content only on fresh, stale, which the constraints exclude"));
         assertThat(nodesWithData("git", mounting("git", "/b"))).containsExactly("fresh");
 
-        addAgent("ancient", 10);
+        addAgent("silent");
         assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(mounting("wiki", "/c")).build())
                 .getWarningsList())
-                .anyMatch(warning -> warning.contains("/c could not be inspected on ancient"));
+                .anyMatch(warning -> warning.contains("/c could not be inspected on silent"));
     }
 
     @Test
@@ -175,7 +177,7 @@ class HostPathsTest extends SampleServicesFixture {
         addAgentsWithCopies();
         AgentQueries withCopies = manager.agents;
         manager.agents =
-                (_, query, _) -> AgentResponse.newBuilder().setMissingPaths(query.getFindMissingPaths()).build();
+                (_, query, _) -> response(query, PathCopy.Kind.MISSING, 0);
         ServiceSpec.Builder spec = mounting("git", "/git").toBuilder();
         spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget("/repositories");
         String id = control.createService(CreateServiceRequest.newBuilder().setSpec(spec).build()).getId();

@@ -438,7 +438,7 @@ class ImageResolutionTest {
     @Test
     void queriesOnlyNodesThatCanRunTheService() {
         addNode("n0", "process", FeatureLevel.CURRENT);
-        addNode("n00", "docker", 3);
+        addNode("n00", "docker", FeatureLevel.MINIMUM - 1);
         ServiceSpec.Builder constrained = SpecSamples.redis("web", IMAGE).toBuilder();
         constrained.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n2");
         create(ImageChoice.IMAGE_CHOICE_LOOK_UP);

@@ -174,21 +174,6 @@ class RequestIdsTest extends ControlApiFixture {
         assertThat(control.removeNode(request).getId()).isEqualTo("silent");
     }
 
-    /** Its state would differ from the others', because it ignores the records. */
-    @Test
-    void noRejectionIsStoredWhileAManagerRunsAnOlderRelease() {
-        assertRejected(() -> remove("web", "r1"), Status.Code.NOT_FOUND, "web");
-        manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("old")).build(),
-                managerRole("old", 12));
-        ClusterState mixed = manager.state.current();
-
-        assertRejected(() -> remove("web", "r2"), Status.Code.NOT_FOUND, "web");
-
-        assertThat(manager.state.current()).isSameAs(mixed);
-        assertThat(mixed.records()).allMatch(record -> record.getNoOpsCount() == 0);
-        assertThat(mixed.featureLevel()).isEqualTo(FeatureLevel.FIRST);
-    }
-
     @Test
     void eachWriteReturnsTheVersionThatTheNextOneNeeds() {
         long version = create(SpecSamples.redis("web", "redis:3.0.6")).getSpecVersion();
@@ -209,6 +194,18 @@ class RequestIdsTest extends ControlApiFixture {
     @Test
     void rejectsAnOverlongRequestId() {
         assertRejected(() -> create("x", "r".repeat(65), 0), Status.Code.INVALID_ARGUMENT, "longer than 64 characters");
+    }
+
+    /** Stored logs have such roles, and must replay as they did. */
+    @Test
+    void theRoleOfAManagerWithoutNoOpRecordsDropsThem() {
+        assertRejected(() -> remove("web", "r1"), Status.Code.NOT_FOUND, "web");
+        manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("old")).build(),
+                managerRole("old", 13));
+        assertThat(manager.state.current().records()).anyMatch(record -> record.getNoOpsCount() == 1);
+
+        manager.state.apply(managerRole("old", 12));
+        assertThat(manager.state.current().records()).allMatch(record -> record.getNoOpsCount() == 0);
     }
 
     private static Mutation managerRole(String nodeId, int level) {

@@ -33,10 +33,9 @@ class TrafficTest extends SampleServicesFixture {
 
     @BeforeEach
     void setUp() {
-        addAgent("n1", FeatureLevel.CURRENT);
-        addAgent("n2", FeatureLevel.CURRENT);
-        addAgent("away", FeatureLevel.CURRENT);
-        addAgent("old", 11);
+        addAgent("n1");
+        addAgent("n2");
+        addAgent("away");
         manager.agents = (nodeId, _, _) -> {
             queriedNodes.add(nodeId);
             if (nodeId.equals("away")) {
@@ -49,11 +48,12 @@ class TrafficTest extends SampleServicesFixture {
         };
     }
 
-    private void addAgent(String id, int level) {
+    private void addAgent(String id) {
         addNode(id, id);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(level).setTrafficAddress(id)))
+                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)
+                                .setTrafficAddress(id)))
                 .build(),
                 Mutation.newBuilder().setSetNodeState(SetNodeState.newBuilder().setNodeId(id)
                         .setState(NodeState.NODE_STATE_READY)).build());

@@ -51,9 +51,9 @@ class UsageTest extends SampleServicesFixture {
 
     @BeforeEach
     void setUp() {
-        addAgent("n1", "beta", FeatureLevel.CURRENT);
-        addAgent("n2", "alpha", FeatureLevel.CURRENT);
-        addAgent("n3", "empty", FeatureLevel.CURRENT);
+        addAgent("n1", "beta");
+        addAgent("n2", "alpha");
+        addAgent("n3", "empty");
         addTask("web10", "abc1", 10, 1, RUNNING, RUNNING, "n2");
         addTask("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
         addTask("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
@@ -64,11 +64,11 @@ class UsageTest extends SampleServicesFixture {
         };
     }
 
-    private void addAgent(String id, String name, int level) {
+    private void addAgent(String id, String name) {
         addNode(id, name);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)))
+                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
                 .build());
     }
 
@@ -138,8 +138,8 @@ class UsageTest extends SampleServicesFixture {
 
     @Test
     void listsUnmeasuredNodesAndCountsTheOthers() {
-        for (String name : List.of("away", "down", "engine", "late", "old", "oldest")) {
-            addAgent(name, name, name.equals("oldest") ? 1 : FeatureLevel.CURRENT);
+        for (String name : List.of("away", "down", "engine", "late", "old")) {
+            addAgent(name, name);
             addTask("on-" + name, "abc", manager.state.current().nodes().size(), 1, RUNNING, RUNNING, name);
         }
         manager.state.apply(Mutation.newBuilder()
@@ -151,8 +151,9 @@ class UsageTest extends SampleServicesFixture {
         overrides.put("late", (_, _, _) -> {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
-        overrides.put("old",
-                (_, _, _) -> AgentResponse.newBuilder().setError("this agent is too old for the query").build());
+        overrides.put("old", (_, _, _) -> {
+            throw Status.FAILED_PRECONDITION.asException();
+        });
         // This response also lists another node's tasks, which must be ignored.
         overrides.put("engine", (_, _, _) -> usageResponse("n1", "its engine hangs"));
 
@@ -163,9 +164,8 @@ class UsageTest extends SampleServicesFixture {
                 .extracting(node -> node.getNodeName() + ", " + node.getTasks() + ": " + node.getReason())
                 .containsExactly("away, 1: its agent is not connected", "down, 1: it is down",
                         "engine, 1: its engine hangs", "late, 1: its agent did not answer within 3s",
-                        "old, 1: its agent's version does not report usage",
-                        "oldest, 1: its agent's version does not report usage");
-        assertThat(queriedNodes).doesNotContain("down", "oldest");
+                        "old, 1: its agent is too old");
+        assertThat(queriedNodes).doesNotContain("down");
     }
 
     @Test
@@ -184,7 +184,7 @@ class UsageTest extends SampleServicesFixture {
         int extraNodes = 300;
         CountDownLatch allQueried = new CountDownLatch(extraNodes);
         for (int i = 1; i <= extraNodes; i++) {
-            addAgent("many" + i, "many" + i, FeatureLevel.CURRENT);
+            addAgent("many" + i, "many" + i);
             addTask("cache" + i, "abc", i, 1, RUNNING, RUNNING, "many" + i);
             overrides.put("many" + i, (nodeId, _, _) -> {
                 allQueried.countDown();

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ContainerSpec;
@@ -39,18 +39,19 @@ class VolumeQueryTest extends SampleServicesFixture {
 
     private final AtomicInteger queries = new AtomicInteger();
 
-    private void addAgent(String name, String runtime, int level) {
+    private void addAgent(String name, String runtime) {
         addNode(name, name);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(name).setSessionId("s-" + name).setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder().setRuntime(runtime).setFeatureLevel(level)))
+                        .setDescription(
+                                NodeDescription.newBuilder().setRuntime(runtime).setFeatureLevel(FeatureLevel.CURRENT)))
                 .build());
     }
 
     /** The agent is reconnecting during the first query, as after the death of a leader. */
     @BeforeEach
     void addHolder() {
-        addAgent("holder", "docker", FeatureLevel.CURRENT);
+        addAgent("holder", "docker");
         manager.agents = (_, query, _) -> {
             if (!query.hasFindVolumes() || queries.incrementAndGet() == 1) {
                 throw Status.UNAVAILABLE.asException();
@@ -79,8 +80,15 @@ class VolumeQueryTest extends SampleServicesFixture {
 
     @Test
     void aCreationNamesTheNodesThatCannotBeQueried() {
-        addAgent("older", "docker", Feature.VOLUME_QUERY.level() - 1);
-        addAgent("plain", "process", FeatureLevel.FIRST);
+        addAgent("older", "docker");
+        addAgent("plain", "process");
+        AgentQueries holder = manager.agents;
+        manager.agents = (nodeId, query, timeout) -> {
+            if (nodeId.equals("older")) {
+                throw Status.FAILED_PRECONDITION.asException();
+            }
+            return holder.query(nodeId, query, timeout);
+        };
 
         assertThat(control.createService(CreateServiceRequest.newBuilder().setSpec(database("data")).build())
                 .getWarningsList()).contains(FOUND)

@@ -39,7 +39,8 @@ class ClonedAgentTest extends DispatcherFixture {
         }
         await().until(() -> session("n1").getLostClockMillis() != 0);
 
-        assertThat(rejection("p2", "")).as("an older agent, which stores no id").isEqualTo(Status.Code.ALREADY_EXISTS);
+        assertThat(rejection("p2", "")).as("an agent that could not store its id")
+                .isEqualTo(Status.Code.ALREADY_EXISTS);
         assertThat(rejection("p3", "p2")).as("the restarted clone").isEqualTo(Status.Code.ALREADY_EXISTS);
         connect("p4", "").close();
     }

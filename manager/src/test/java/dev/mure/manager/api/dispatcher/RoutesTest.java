@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.mure.features.Feature;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Assignment;
@@ -62,13 +62,9 @@ class RoutesTest extends DispatcherFixture {
     }
 
     private FakeAgent connectAgent(String node) throws InterruptedException {
-        return connectAgent(node, 4);
-    }
-
-    private FakeAgent connectAgent(String node, int level) throws InterruptedException {
         FakeAgent agent = new FakeAgent(channel).hello(Hello.newBuilder()
                 .setNodeId(node)
-                .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)
+                .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)
                         .setTrafficAddress(node + ":7375")));
         agent.awaitWelcome();
         return agent;
@@ -114,6 +110,14 @@ class RoutesTest extends DispatcherFixture {
                 .map(RouteTarget::getTaskId).toList();
     }
 
+    private static List<String> addedIds(Routes routes) {
+        return routes.getChanged(0).getTargetChanges().getAddedList().stream().map(RouteTarget::getTaskId).toList();
+    }
+
+    private static List<String> removedIds(Routes routes) {
+        return routes.getChanged(0).getTargetChanges().getRemovedTaskIdsList();
+    }
+
     @Test
     void sendsRoutesToRunningTasksToEveryNode() throws Exception {
         putService("web", 8080);
@@ -131,8 +135,9 @@ class RoutesTest extends DispatcherFixture {
             for (FakeAgent agent : List.of(first, second)) {
                 Routes changed = nextRoutes(agent);
                 assertThat(changed.getComplete()).isFalse();
-                assertThat(changed.getChanged(0).getTargetsList()).containsExactly(RouteTarget.newBuilder()
-                        .setTaskId("t1").setSlot(1).setNodeId("n2").setTrafficAddress("n2:7375").build());
+                assertThat(changed.getChanged(0).getTargetChanges().getAddedList())
+                        .containsExactly(RouteTarget.newBuilder()
+                                .setTaskId("t1").setSlot(1).setNodeId("n2").setTrafficAddress("n2:7375").build());
             }
             state.apply(Mutation.newBuilder().setRemoveService("web").build());
             assertThat(nextRoutes(first).getRemovedServiceIdsList()).containsExactly("web");
@@ -140,24 +145,20 @@ class RoutesTest extends DispatcherFixture {
     }
 
     @Test
-    void sendsOnlyTargetChangesToAgentsThatSupportThem() throws Exception {
+    void sendsOnlyTheChangesOfTargets() throws Exception {
         putService("web", 8080);
-        try (FakeAgent older = connectAgent("n1", 8); FakeAgent newer = connectAgent("n2", 9)) {
-            nextRoutes(older);
-            nextRoutes(newer);
+        try (FakeAgent agent = connectAgent("n1")) {
+            nextRoutes(agent);
             createRunningTask("web", "t1", "n1");
-            nextRoutes(older);
-            nextRoutes(newer);
+            nextRoutes(agent);
 
             createRunningTask("web", "t2", "n1");
-            assertThat(targetIds(nextRoutes(older))).containsExactly("t1", "t2");
-            Route grown = nextRoutes(newer).getChanged(0);
-            assertThat(grown.getTargetsList()).isEmpty();
-            assertThat(grown.getTargetChanges().getAddedList()).map(RouteTarget::getTaskId).containsExactly("t2");
+            Routes grown = nextRoutes(agent);
+            assertThat(targetIds(grown)).isEmpty();
+            assertThat(addedIds(grown)).containsExactly("t2");
 
             stop("t1");
-            assertThat(targetIds(nextRoutes(older))).containsExactly("t2");
-            assertThat(nextRoutes(newer).getChanged(0).getTargetChanges())
+            assertThat(nextRoutes(agent).getChanged(0).getTargetChanges())
                     .isEqualTo(TargetChanges.newBuilder().addRemovedTaskIds("t1").build());
         }
     }
@@ -168,12 +169,11 @@ class RoutesTest extends DispatcherFixture {
         for (int i = 0; i < 20; i++) {
             createRunningTask("web", "t" + i, "n1");
         }
-        try (FakeAgent agent = connectAgent("n1", 9)) {
+        try (FakeAgent agent = connectAgent("n1")) {
             assertThat(targetIds(nextRoutes(agent))).hasSize(20);
             createRunningTask("web", "new", "n1");
 
-            assertThat(nextRoutes(agent).getChanged(0).getTargetChanges().getAddedList()).map(RouteTarget::getTaskId)
-                    .containsExactly("new");
+            assertThat(addedIds(nextRoutes(agent))).containsExactly("new");
         }
     }
 
@@ -182,7 +182,8 @@ class RoutesTest extends DispatcherFixture {
         putService("web", 8080);
         createRunningTask("web", "own", "n1");
         Hello.Builder hello = Hello.newBuilder().setNodeId("n1")
-                .setDescription(NodeDescription.newBuilder().setFeatureLevel(4).setTrafficAddress("n1:7375"));
+                .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)
+                        .setTrafficAddress("n1:7375"));
         try (FakeAgent slow = new FakeAgent(channel, 5).hello(hello)) {
             nextRoutes(slow);
             try (FakeAgent fast = connectAgent("n2")) {
@@ -201,7 +202,7 @@ class RoutesTest extends DispatcherFixture {
                 slow.requestMore(2);
 
                 assertThat(slow.next().getAssignments().getChangedList()).map(Assignment::getTaskId).contains("new");
-                assertThat(targetIds(slow.next().getRoutes())).as("all changes in one message").hasSize(11);
+                assertThat(addedIds(slow.next().getRoutes())).as("all changes in one message").hasSize(10);
             }
         }
     }
@@ -245,36 +246,22 @@ class RoutesTest extends DispatcherFixture {
             assertThat(nextRoutes(agent).getComplete()).isTrue();
             createRunningTask("web", "t1", "old");
             createRunningTask("web", "t2", "n1");
-            assertThat(targetIds(nextRoutes(agent))).containsExactly("t2");
+            assertThat(addedIds(nextRoutes(agent))).containsExactly("t2");
             assertThat(old.next().getAssignments().getChanged(0).getTaskId()).isEqualTo("t1");
             assertThat(old.hasNoMessages()).isTrue();
         }
     }
 
-    /** An agent of feature level 4 would treat a UDP port as a TCP port. */
     @Test
-    void sendsUdpPortsOnlyToAgentsThatSupportThem() throws Exception {
+    void marksTheTargetsOfUdpPorts() throws Exception {
         Service.Builder dns = Service.newBuilder().setId("dns").setName("dns");
-        for (PortConfig.Protocol protocol : List.of(PortConfig.Protocol.TCP, PortConfig.Protocol.UDP)) {
-            dns.getEndpointBuilder().addPorts(
-                    IngressPort.newBuilder().setProtocol(protocol).setPublishedPort(53).setTargetPort(53));
-        }
+        dns.getEndpointBuilder().addPortsBuilder().setProtocol(PortConfig.Protocol.UDP).setPublishedPort(53)
+                .setTargetPort(53);
         state.apply(Mutation.newBuilder().setPutService(dns).build());
         createRunningTask("dns", "t1", "n1");
-        createRunningTask("dns", "t2", "n2");
-        try (FakeAgent older = connectAgent("n1", 4); FakeAgent newer = connectAgent("n2", 5)) {
-            Route toNewer = nextRoutes(newer).getChanged(0);
-            assertThat(toNewer.getPortsList()).hasSize(2);
-            assertThat(nextRoutes(older).getChanged(0).getPortsList()).extracting(IngressPort::getProtocol)
-                    .containsExactly(PortConfig.Protocol.TCP);
-            Route complete = toNewer;
-            while (complete.getTargetsCount() < 2) {
-                complete = nextRoutes(newer).getChanged(0);
-            }
-            assertThat(complete.getTargetsList()).extracting(RouteTarget::getDatagrams).containsExactly(false, true);
-        }
-        try (FakeAgent older = new FakeAgent(channel).hello("n1")) {
-            assertThat(older.awaitWelcome().getChanged(0).getEndpointPortsList()).hasSize(1);
+        try (FakeAgent agent = connectAgent("n1")) {
+            assertThat(nextRoutes(agent).getChanged(0).getTargetsList()).extracting(RouteTarget::getDatagrams)
+                    .containsExactly(true);
         }
     }
 
@@ -289,7 +276,7 @@ class RoutesTest extends DispatcherFixture {
             long stopIndex = stop("t1");
             Routes withoutTask = nextRoutes(agent);
             assertThat(withoutTask.getIndex()).isGreaterThanOrEqualTo(stopIndex);
-            assertThat(targetIds(withoutTask)).isEmpty();
+            assertThat(removedIds(withoutTask)).containsExactly("t1");
             acknowledgeRoutes(agent, withoutTask.getIndex() + 7);
             await().untilAsserted(() -> assertThat(acknowledgedIndexes()).contains(withoutTask.getIndex()));
 
@@ -311,7 +298,7 @@ class RoutesTest extends DispatcherFixture {
         try (FakeAgent agent = connectAgent("n1")) {
             assertThat(targetIds(nextRoutes(agent))).containsExactly("t1");
             SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(stop("t1"));
-            assertThat(targetIds(nextRoutes(agent))).isEmpty();
+            assertThat(removedIds(nextRoutes(agent))).containsExactly("t1");
 
             settled.addDelayedBuilder().setServiceId(state.current().task("t1").orElseThrow().getServiceId());
             state.apply(Mutation.newBuilder().setSettleRoutes(settled).build());
@@ -349,7 +336,7 @@ class RoutesTest extends DispatcherFixture {
                     .setVirtualIp("10.80.0.5").addAliases("data").build());
             assertThat(route.getTargets(0).getAddressesList()).containsExactly(address);
             stop("t1");
-            assertThat(targetIds(nextRoutes(agent))).isEmpty();
+            assertThat(removedIds(nextRoutes(agent))).containsExactly("t1");
             assertThat(agent.hasNoMessages()).as("the stop is held").isTrue();
         }
     }
@@ -357,7 +344,7 @@ class RoutesTest extends DispatcherFixture {
     @Test
     void sendsTheWholeMeshOnlyWhenItChanges() throws Exception {
         putService("web", 8080);
-        try (FakeAgent agent = connectAgent("n1", Feature.DOMAINS.level())) {
+        try (FakeAgent agent = connectAgent("n1")) {
             assertThat(nextRoutes(agent).getMesh()).isEqualTo(Mesh.getDefaultInstance());
             state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(1)
                     .setMeshSubnet("10.127.240.0/20")).build(),
@@ -395,21 +382,19 @@ class RoutesTest extends DispatcherFixture {
     }
 
     @Test
-    void sendsAChallengeOnlyToAgentsThatServeDomainsAndForwardsTheirAcks() throws Exception {
+    void sendsAChallengeAndForwardsItsAcks() throws Exception {
         Service.Builder shop = Service.newBuilder().setId("shop").setName("shop");
         shop.getEndpointBuilder().addDomainsBuilder().setName("shop.test").setTarget(80).setTls(Domain.Tls.AUTO);
         state.apply(Mutation.newBuilder().setPutService(shop).build());
-        try (FakeAgent older = connectAgent("n1", 11); FakeAgent newer = connectAgent("n2", 12)) {
-            assertThat(nextRoutes(older).getChangedList()).isEmpty();
-            assertThat(nextRoutes(newer).getChangedList()).extracting(Route::getServiceId)
+        try (FakeAgent agent = connectAgent("n2")) {
+            assertThat(nextRoutes(agent).getChangedList()).extracting(Route::getServiceId)
                     .containsExactly("host:shop.test", "shop");
 
             long published = state.apply(CertificateObjects.put("shop.test",
                     DomainCertificate.newBuilder().setProbeToken("token").build())).index();
 
-            assertThat(nextRoutes(older).getChangedList()).isEmpty();
-            assertThat(nextRoutes(newer).getChanged(0).getHost().getChallengesList()).hasSize(1);
-            acknowledgeRoutes(newer, published);
+            assertThat(nextRoutes(agent).getChanged(0).getHost().getChallengesList()).hasSize(1);
+            acknowledgeRoutes(agent, published);
             await().untilAsserted(() -> assertThat(acknowledgedIndexes()).contains(published));
         }
     }

@@ -3,7 +3,6 @@ package dev.mure.manager.api.dispatcher;
 import static dev.mure.manager.planning.images.ImageScenario.digest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Heartbeat;
@@ -26,7 +25,7 @@ class SessionImagesTest extends DispatcherFixture {
 
     private void push(int version, String keeper) {
         ImageContent content = ImageContent.newBuilder().setDigest(digest(version)).build();
-        state.apply(Mutation.newBuilder().setRaiseFeatureLevel(Feature.PUSHED_IMAGES.level()).build(),
+        state.apply(
                 Mutation.newBuilder().setPutObject(PushedImages.newVersion("app:" + version, content, List.of(keeper)))
                         .build());
     }

@@ -7,7 +7,6 @@ import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.Heartbeat;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -106,19 +105,13 @@ class StatusReportingTest extends DispatcherFixture {
     }
 
     @Test
-    void storesAttachedContainersOnceTheFeatureLevelAllowsIt() throws Exception {
+    void storesAttachedContainers() throws Exception {
         AttachedContainers containers =
                 AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder().setName("db")).build();
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.awaitWelcome();
             agent.send(
                     AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
-            agent.report(1, "nobodys", TaskState.TASK_STATE_RUNNING);
-            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
-            assertThat(state.current().node("n1").orElseThrow().hasContainers()).isFalse();
-
-            state.apply(Mutation.newBuilder().setRaiseFeatureLevel(10).build());
-            agent.heartbeat();
 
             await().until(() -> state.current().node("n1").orElseThrow().getContainers().equals(containers));
         }

@@ -3,7 +3,6 @@ package dev.mure.manager.api.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
-import dev.mure.features.Feature;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerMessage;
@@ -22,7 +21,6 @@ class VolumeOrdersDispatchTest extends DispatcherFixture {
 
     @Test
     void sendsOrdersAndRecordsTheirResults() throws Exception {
-        state.apply(Mutation.newBuilder().setRaiseFeatureLevel(Feature.VOLUME_ORDERS.level()).build());
         try (FakeAgent source = connect("n1"); FakeAgent target = connect("n2")) {
             put("id: 'volume/a' name: 'a' volume { holders { node_id: 'n1' } }");
             put("""
@@ -52,7 +50,6 @@ class VolumeOrdersDispatchTest extends DispatcherFixture {
 
     @Test
     void sendsNoOrdersToAnAgentThatCannotExecuteThem() throws Exception {
-        state.apply(Mutation.newBuilder().setRaiseFeatureLevel(Feature.VOLUME_ORDERS.level()).build());
         try (FakeAgent older = new FakeAgent(channel).hello("n1")) {
             older.awaitWelcome();
             report(older, List.of());

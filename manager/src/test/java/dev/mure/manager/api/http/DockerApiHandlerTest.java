@@ -9,7 +9,6 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ImageFound;
-import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
@@ -17,7 +16,6 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.Revision;
-import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Task;
 import java.io.IOException;
@@ -45,20 +43,15 @@ class DockerApiHandlerTest extends HttpServerFixture {
              "Mode":{"replicated":{"Replicas":2}},"UpdateConfig":{"Parallelism":1,"Order":"","Delay":10000000000},
              "EndpointSpec":{"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}]}}""";
 
-    @ParameterizedTest
-    @CsvSource({"9, 0", "10, 1"})
-    void storesPlatformsOnlyIfEveryManagerSupportsThem(int level, int expectedPlatforms) throws IOException {
-        manager.state.apply(
-                Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("m2").setName("m2")).build(),
-                Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m2")
-                        .setRole(ManagerRole.newBuilder().setRaftPeerId("m2-1").setFeatureLevel(level))).build());
+    @Test
+    void storesPlatforms() throws IOException {
 
         RawHttp.FullResponse created = send("POST", "/services/create",
                 "{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"web:1\"},"
                         + "\"Placement\":{\"Platforms\":[{\"Architecture\":\"amd64\",\"OS\":\"linux\"}]}}}");
 
         assertThat(created.status()).as(created.text()).isEqualTo(201);
-        assertThat(revision().getTask().getPlacement().getPlatformsList()).hasSize(expectedPlatforms);
+        assertThat(revision().getTask().getPlacement().getPlatformsList()).hasSize(1);
     }
 
     @Test

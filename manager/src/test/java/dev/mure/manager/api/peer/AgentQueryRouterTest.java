@@ -2,6 +2,7 @@ package dev.mure.manager.api.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
@@ -10,7 +11,9 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import io.grpc.Status;
@@ -34,10 +37,15 @@ class AgentQueryRouterTest {
         caller = new InMemoryManager("m2", holder.state, TIMEOUT);
         holder.initialise();
         holder.registerManager(caller);
-        holder.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("n1")).build(),
-                Mutation.newBuilder()
-                        .setOpenSession(OpenSession.newBuilder().setNodeId("n1").setSessionId("s1").setManagerId("m1"))
-                        .build());
+        holder.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("n1")).build());
+        connectAgent(FeatureLevel.MINIMUM);
+    }
+
+    private void connectAgent(int level) {
+        holder.state.apply(Mutation.newBuilder()
+                .setOpenSession(OpenSession.newBuilder().setNodeId("n1").setSessionId("s1").setManagerId("m1")
+                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)))
+                .build());
     }
 
     @AfterEach
@@ -60,6 +68,15 @@ class AgentQueryRouterTest {
         };
 
         assertThat(query().getDescription()).isEqualTo("the agent's session ended");
+    }
+
+    @Test
+    void anAgentThatIsTooOldGetsNoQuery() throws InterruptedException {
+        connectAgent(FeatureLevel.MINIMUM - 1);
+        holder.agents = (_, _, _) -> AgentResponse.getDefaultInstance();
+
+        assertThat(query()).returns(Status.Code.FAILED_PRECONDITION, Status::getCode)
+                .returns("the agent of node n1 is too old: upgrade Mure there", Status::getDescription);
     }
 
     private Status query() throws InterruptedException {

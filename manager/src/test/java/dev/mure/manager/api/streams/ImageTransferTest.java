@@ -19,13 +19,11 @@ import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FetchBlobsRequest;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.LoseSession;
-import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
-import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.UploadImageRequest;
 import dev.mure.v1.UploadImageResponse;
@@ -262,9 +260,6 @@ class ImageTransferTest {
         UploadStart.Builder large = image(1, 2);
         large.getBlobsBuilder(1).setSizeBytes(ImageLimits.MAX_IMAGE_BYTES);
         assertThatThrownBy(() -> new Upload(large)).hasMessageContaining("image app:1 is larger than 10");
-        state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("n1")
-                .setRole(ManagerRole.newBuilder().setFeatureLevel(10))).build());
-        assertThatThrownBy(() -> new Upload(image(1))).hasMessageContaining("needs a newer version on n1");
     }
 
     @Test

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
@@ -125,7 +124,7 @@ class RestoredClusterTest {
     void theCopiesInABackupDoNotReleaseAnotherCopy() {
         Scenario cluster = new ImageScenario(4).push(1, "n1", "n2", "n3").cluster;
         cluster.commit(Mutation.newBuilder().setPutCluster(
-                backupState(1).cluster().orElseThrow().toBuilder().setFeatureLevel(Feature.PUSHED_IMAGES.level())));
+                backupState(1).cluster().orElseThrow()));
         List<String> copies = List.of(ImageScenario.digest(1));
         assertThat(ImageCopies.keptBy(cluster.state(), "n4", Set.copyOf(copies))).isEmpty();
 

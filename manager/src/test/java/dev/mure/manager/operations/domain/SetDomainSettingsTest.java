@@ -47,17 +47,12 @@ class SetDomainSettingsTest {
 
     @Test
     void rejectsOptionsThatAnAgentWhichServesDomainsWouldIgnore() throws Exception {
-        String enable = "set_trusted_proxies: true trusted_proxies: '10.0.0.1' proxy_protocol: true";
         cluster.addNode("without-domains", NodeDescription.newBuilder().setFeatureLevel(1));
         cluster.addNode("new", NodeDescription.newBuilder().setFeatureLevel(14).setHttpPort(80));
-        assertThat(update(enable).getProxyProtocol()).isTrue();
         cluster.put("shop", "a.test:80,tls=off,http1-only");
 
         cluster.addNode("old", NodeDescription.newBuilder().setFeatureLevel(13).setHttpPort(80));
 
-        assertThat(update("proxy_protocol: false").getProxyProtocol()).isFalse();
-        assertThatThrownBy(() -> update(enable))
-                .hasMessage("proxy-protocol: needs a newer agent on old: upgrade Mure there first");
         assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,http1-only"))
                 .hasMessageContaining("domain b.test: http1-only: needs a newer agent on old:");
         assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,allow=::1"))

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.util.Timestamps;
-import dev.mure.features.Feature;
 import dev.mure.manager.operations.object.BackUpVolume;
 import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.RemoveVolumeBackups;
@@ -218,23 +217,6 @@ class BackupSafetyTest extends BackupFixture {
         assertThat(backups().hasPolicy()).isFalse();
         set(policy("@daily"));
         assertThat(backups().getPolicy().getKeep()).as("a new schedule keeps the retention").isEqualTo(keep);
-    }
-
-    @Test
-    void anOlderAgentPrunesNothingAndGetsNoSuccessor() throws Exception {
-        backUpSoundly();
-        verify();
-        report("n2", VolumeResult.newBuilder().setError("a pack differs").setDamaged(true));
-        cluster.agentFeatureLevel("n2", Feature.VERIFIED_BACKUPS.level() - 1);
-
-        backUp();
-        assertThat(lastRun().getError()).isEqualTo("n2 runs an older agent: upgrade it");
-
-        set(policy("", S3));
-        backUp();
-        assertThat(order().getKeep()).isEqualTo(BackupRetention.getDefaultInstance());
-        save("n2", "");
-        assertThat(view().getWarningsList()).singleElement().asString().contains("neither checked nor pruned");
     }
 
     @Test

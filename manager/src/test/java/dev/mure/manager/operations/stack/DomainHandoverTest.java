@@ -16,12 +16,9 @@ import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Label;
-import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mount;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.Route;
 import dev.mure.v1.ServiceSpec;
-import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.Share;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.TaskState;
@@ -77,11 +74,6 @@ class DomainHandoverTest {
         shop.decide(new UpdateService(
                 ServiceChanges.request(shop.storedService(service), spec).setTakeOverDomains(true).build(),
                 ResolvedImage.NONE));
-    }
-
-    private void addOlderManager() {
-        shop.cluster.commit(Mutation.newBuilder().setSetManagerRole(
-                SetManagerRole.newBuilder().setNodeId("n1").setRole(ManagerRole.newBuilder().setFeatureLevel(12))));
     }
 
     @Test
@@ -184,19 +176,6 @@ class DomainHandoverTest {
         assertThat(shop.runToEndListening())
                 .isEqualTo(rollsBack ? ROLLOUT_STATE_ROLLBACK_COMPLETED : ROLLOUT_STATE_COMPLETED);
         assertThat(owners("a.test")).containsExactly("web");
-    }
-
-    @Test
-    void withAnOlderManagerThePreviousOwnerGoesFirstAndNothingCanBeMoved() throws RejectedException {
-        addOlderManager();
-        shop.service("web", "web:1", domains(SITE)).deploySuccessfully();
-
-        shop.without("web").service("api", "web:1", domains(SITE)).deploy(true);
-
-        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(owners("a.test")).containsExactly("web", "", "api (waiting)", "api");
-        shop.createStandalone("other", "web:1", spec -> spec);
-        assertThatThrownBy(() -> move("other", SITE)).hasMessageContaining("upgrade all managers first");
     }
 
     @Test

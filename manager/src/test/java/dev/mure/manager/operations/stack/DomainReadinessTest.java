@@ -82,16 +82,6 @@ class DomainReadinessTest {
     }
 
     @Test
-    void theTasksOfAnOlderAgentAreTakenToServe() throws RejectedException {
-        shop.cluster.agentFeatureLevel("n1", 12).agentFeatureLevel("n2", 12);
-        deploy("a.test:1");
-
-        update("web:2", "a.test:1");
-
-        assertThat(awaitedPorts()).containsExactly(1);
-    }
-
-    @Test
     void aFixAndARollbackWaitAlthoughNoTaskServesAnyMore() throws RejectedException {
         deploy("a.test:1");
         shop.reportPorts("web", List.of(1), List.of());

@@ -3,7 +3,6 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.MoveBackups;
@@ -209,10 +208,11 @@ class NodeRetirementTest extends BackupFixture {
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2"})
     void anOlderAgentGetsNoOrder(String older) throws Exception {
-        cluster.agentFeatureLevel(older, Feature.BACKUP_MOVES.level() - 1).reportVolumeSupport(older, "");
+        cluster.agentFeatureLevel(older, FeatureLevel.MINIMUM - 1).reportVolumeSupport(older, "");
         retire("n2");
         assertThat(orders(older)).isEmpty();
-        assertThat(onlyOn("n2").getFirst().getHint()).endsWith(older + " runs an older agent: upgrade it");
+        assertThat(onlyOn("n2").getFirst().getHint())
+                .endsWith(older + " runs an agent that cannot transfer volumes: upgrade it");
     }
 
     @Test

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
-import dev.mure.manager.planning.network.MeshView;
-import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -76,29 +74,6 @@ class StackNetworksTest {
         assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(shop.state().tasksOfService(shop.storedService("s1").getId()).stream()
                 .flatMap(task -> task.getAddressesList().stream())).hasSize(500).doesNotHaveDuplicates();
-    }
-
-    @Test
-    void storesNoLayoutAndWarnsIfAnAgentIsOlder() throws RejectedException {
-        shop.cluster.agentFeatureLevel("n2", 9);
-
-        assertThat(shop.deploy(false, stack(2, Network.newBuilder())).getWarningsList()).containsExactly(
-                "network shop_default has virtual IPs for 126 services only, because the agent of n2 is older:"
-                        + " for more, create it again when all nodes run this version");
-
-        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
-        assertThat(network().getNetwork().hasLayout()).isFalse();
-    }
-
-    @Test
-    void anAgentDowngradedLaterGetsNeitherTheNetworkNorItsTasks() throws RejectedException {
-        deploy(1, Network.newBuilder());
-        shop.cluster.agentFeatureLevel("n2", 9);
-
-        deploy(4, Network.newBuilder());
-
-        assertThat(shop.state().tasksOnNode("n2")).isEmpty();
-        assertThat(NetworkLayouts.forOlderAgents(MeshView.of(shop.state())).getNetworksList()).isEmpty();
     }
 
     /**

@@ -137,7 +137,7 @@ class TargetPortsTest {
         update("web:2", "8080:2 a.test:2 b.test:3");
         assertThat(differingTargets()).containsExactly("8080:1 a.test:1", "8080:1 a.test:1");
         assertThat(new TaskTargets(shop.state(), web()).reachablePorts(old)).extracting(IngressPort::getTargetPort)
-                .containsExactly(1, 3, 2);
+                .containsExactly(1, 3);
 
         shop.advance(30);
         assertThat(differingTargets()).containsExactly("", "");

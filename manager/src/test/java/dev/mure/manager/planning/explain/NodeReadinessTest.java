@@ -54,10 +54,9 @@ class NodeReadinessTest {
     }
 
     @Test
-    void theAgentMustConfirmARunningTaskUnlessItIsTooOld() {
+    void theAgentMustConfirmARunningTask() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         assertThat(awaited(web, ReadinessChecked.newBuilder())).containsExactly("web.1");
-        assertThat(awaited(web, Optional.of(AgentResponse.newBuilder().setError("too old").build()))).isEmpty();
     }
 
     @Test

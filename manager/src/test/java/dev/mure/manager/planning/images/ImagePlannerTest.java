@@ -4,6 +4,7 @@ import static dev.mure.manager.planning.images.ImageScenario.SIZE;
 import static dev.mure.manager.planning.images.ImageScenario.digest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -41,9 +42,12 @@ class ImagePlannerTest {
                 new KeeperCase("the process runtime keeps nothing",
                         new ImageScenario(2).connect("n1", agent -> agent.setRuntime("process")).push(1, "n2"), "n2"),
                 new KeeperCase("an older agent keeps nothing",
-                        new ImageScenario(2).connect("n1", agent -> agent.setFeatureLevel(10)).push(1, "n2"), "n2"),
+                        new ImageScenario(2).connect("n1", agent -> agent.setFeatureLevel(FeatureLevel.MINIMUM - 1))
+                                .push(1, "n2"),
+                        "n2"),
                 new KeeperCase("an upgraded agent becomes a keeper", new ImageScenario(2)
-                        .connect("n1", agent -> agent.setFeatureLevel(10)).push(1, "n2").connect("n1"), "n1 n2"),
+                        .connect("n1", agent -> agent.setFeatureLevel(FeatureLevel.MINIMUM - 1)).push(1, "n2")
+                        .connect("n1"), "n1 n2"),
                 new KeeperCase("a down node stays until its replacement has a copy", onThreeOf(4).down("n1"),
                         "n1 n2 n3 n4"),
                 new KeeperCase("a down node is released once there are three copies",
@@ -117,8 +121,9 @@ class ImagePlannerTest {
 
     @Test
     void schedulesTasksOnlyOnAgentsThatSupportPushedImages() {
-        ImageScenario images = new ImageScenario(3).connect("n1", agent -> agent.setFeatureLevel(10))
-                .connect("n2", agent -> agent.addUnsupported("container.pushed_image")).push(1, "n3").run(1);
+        ImageScenario images =
+                new ImageScenario(3).connect("n1", agent -> agent.setFeatureLevel(10))
+                        .connect("n2", agent -> agent.addUnsupported("container.pushed_image")).push(1, "n3").run(1);
         images.cluster.scale(3).settleFor(30_000);
         assertThat(images.cluster.state().tasksOfService("web").stream().filter(TaskStates::isDesired))
                 .hasSize(3).allMatch(task -> task.getNodeId().equals("n3"));

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.images;
 
-import dev.mure.features.Feature;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.operations.object.PutImage;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -30,7 +30,6 @@ public final class ImageScenario {
         for (int i = 1; i <= nodes; i++) {
             connect("n" + i);
         }
-        cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(Feature.PUSHED_IMAGES.level()));
     }
 
     public static String digest(int version) {
@@ -48,7 +47,7 @@ public final class ImageScenario {
 
     public ImageScenario connect(String node, UnaryOperator<NodeDescription.Builder> change) {
         NodeDescription.Builder agent = cluster.state().node(node).orElseThrow().getDescription().toBuilder()
-                .setRuntime("docker").setFeatureLevel(Feature.PUSHED_IMAGES.level());
+                .setRuntime("docker").setFeatureLevel(FeatureLevel.CURRENT);
         cluster.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node)
                 .setSessionId("s" + cluster.state().index()).setManagerId("m1").setDescription(change.apply(agent))));
         return this;

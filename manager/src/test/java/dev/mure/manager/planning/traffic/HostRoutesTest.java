@@ -2,20 +2,17 @@ package dev.mure.manager.planning.traffic;
 
 import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.StateDelta;
-import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.HostRoute;
 import dev.mure.v1.HttpChallenge;
 import dev.mure.v1.PasswordSecret;
-import dev.mure.v1.Route;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -90,24 +87,6 @@ class HostRoutesTest {
 
         assertThat(host().getTrustedProxiesList()).containsExactly("10.0.0.1");
         assertThat(host().getProxyProtocol()).isTrue();
-    }
-
-    @Test
-    void olderAgentsGetOnlyPublishedPorts() throws Exception {
-        cluster.put("shop", "a.test:1");
-        cluster.put("api", "8080 b.test:1");
-
-        assertThat(routes().withoutDomains().services().values()).singleElement()
-                .returns("api", Route::getServiceName).returns(0, Route::getDomainsCount);
-    }
-
-    @Test
-    void anAgentWithoutAllowListsGetsAPasswordThatNobodyHas() throws Exception {
-        cluster.put("shop", "a.test:1 a.test/admin:1,allow=10.0.0.0/8 b.test,redirect=a.test,allow=::1");
-
-        assertThat(routes().withoutAllowLists().services().values()).flatMap(Route::getDomainsList)
-                .extracting(domain -> !domain.getBasicAuth().isEmpty(), Domain::getRedirect)
-                .containsExactly(tuple(false, ""), tuple(true, ""), tuple(true, ""));
     }
 
     @Test

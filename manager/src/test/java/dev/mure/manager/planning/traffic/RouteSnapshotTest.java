@@ -35,7 +35,7 @@ class RouteSnapshotTest {
         RouteSnapshot before = snapshot(route("web", 1, 10_000), route("db", 1, 1));
         RouteSnapshot after = snapshot(route("web", 2, 10_001), route("db", 1, 1));
 
-        assertThat(after.diffFrom(before, 7, true)).containsExactly(Routes.newBuilder().setIndex(7)
+        assertThat(after.diffFrom(before, 7)).containsExactly(Routes.newBuilder().setIndex(7)
                 .addChanged(Route.newBuilder().setServiceId("web").setTargetChanges(
                         TargetChanges.newBuilder().addRemovedTaskIds("t1").addAdded(target(10_001, "n1:7375"))))
                 .build());
@@ -45,14 +45,14 @@ class RouteSnapshotTest {
     void aTargetWithAChangedAddressIsRemovedAndAdded() {
         RouteSnapshot after = snapshot(route("web", 1, 1).addTargets(target(2, "moved:7375")));
 
-        assertThat(after.diffFrom(snapshot(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges())
+        assertThat(after.diffFrom(snapshot(route("web", 1, 2)), 7).getFirst().getChanged(0).getTargetChanges())
                 .isEqualTo(
                         TargetChanges.newBuilder().addRemovedTaskIds("t2").addAdded(target(2, "moved:7375")).build());
     }
 
     @Test
     void aNewServiceIsSentInFull() {
-        assertThat(snapshot(route("web", 1, 2)).diffFrom(snapshot(route("db", 1, 1)), 7, true)).containsExactly(
+        assertThat(snapshot(route("web", 1, 2)).diffFrom(snapshot(route("db", 1, 1)), 7)).containsExactly(
                 Routes.newBuilder().setIndex(7).addChanged(route("web", 1, 2)).addRemovedServiceIds("db").build());
     }
 
@@ -70,7 +70,7 @@ class RouteSnapshotTest {
         RouteSnapshot before = snapshot(route("web", 1, 1).addWithdrawn(target(2, "")).addWithdrawn(target(3, "")));
         RouteSnapshot after = snapshot(route("web", 1, 1).addWithdrawn(target(3, "")).addWithdrawn(target(4, "")));
 
-        Route sent = after.diffFrom(before, 7, true).getFirst().getChanged(0);
+        Route sent = after.diffFrom(before, 7).getFirst().getChanged(0);
 
         assertThat(sent.getWithdrawnList()).isEmpty();
         assertThat(sent.getWithdrawnChanges()).isEqualTo(TargetChanges.newBuilder()
@@ -82,7 +82,7 @@ class RouteSnapshotTest {
         RouteSnapshot before = snapshot(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
         RouteSnapshot after = snapshot(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));
 
-        Route sent = after.diffFrom(before, 7, true).getFirst().getChanged(0);
+        Route sent = after.diffFrom(before, 7).getFirst().getChanged(0);
 
         assertThat(sent.getStartingList()).isEmpty();
         assertThat(sent.getStartingChanges()).isEqualTo(TargetChanges.newBuilder()

@@ -3,7 +3,6 @@ package dev.mure.manager.state.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.state.store.Applier;
@@ -247,17 +246,15 @@ class TransactionWithEventsTest {
                 .containsExactly("config create c (name=key)", "network create d (name=net)");
     }
 
-    /** An older manager would ignore the events and replicate a state without them. */
+    /** Stored logs have such roles, and must replay as they did. */
     @Test
-    void storesNoEventsWhileAManagerIsOlder() {
+    void theRoleOfAManagerWithoutEventsDropsThem() {
         Mutation node = Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("host")).build();
-        assertThat(events(node, role(FeatureLevel.CURRENT))).hasSize(1);
-        assertThat(events(role(6))).isEmpty();
+        assertThat(events(node, role(7))).hasSize(1);
+
+        events(role(6));
         assertThat(state.eventsAfter(0)).isEmpty();
-        assertThat(events(service(1, 1, false))).isEmpty();
-        assertThat(state.managersWithout(Feature.EVENTS)).extracting(Node::getName).containsExactly("host");
-        assertThat(events(role(FeatureLevel.CURRENT))).isEmpty();
-        assertThat(events(service(2, 1, false))).hasSize(1);
+        assertThat(events(service(1, 1, false))).as("the stored role stops no later event").hasSize(1);
     }
 
     @Test

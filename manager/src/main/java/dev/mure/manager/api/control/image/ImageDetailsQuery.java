@@ -1,11 +1,11 @@
 package dev.mure.manager.api.control.image;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.SharedQueries;
 import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
@@ -49,12 +49,12 @@ public final class ImageDetailsQuery {
         this.timeout = quarter.compareTo(MAX_TIMEOUT) < 0 ? quarter : MAX_TIMEOUT;
     }
 
-    /** Returns the connected nodes that have a container engine, meet the constraints, and support the feature. */
-    public static Stream<Node> engineNodes(ClusterState state, Placement placement, Feature feature) {
+    /** Returns the connected nodes that have a container engine and meet the constraints. */
+    public static Stream<Node> engineNodes(ClusterState state, Placement placement) {
         Constraints constraints = Constraints.of(placement);
         return state.nodes()
                 .stream()
-                .filter(node -> hasEngine(node) && feature.isSupportedBy(node.getDescription())
+                .filter(node -> hasEngine(node) && !AgentCompatibility.isTooOld(node)
                         && node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
                         && node.getSession().getLostClockMillis() == 0 && constraints.isMetBy(node));
     }
@@ -66,7 +66,7 @@ public final class ImageDetailsQuery {
     /** Describes an image: from its registry if it has a digest, otherwise from the nodes' local copies. */
     public Optional<ImageDetails> describe(ImageName image, Placement placement, Optional<RegistryLogin> login)
             throws InterruptedException {
-        List<Node> nodes = engineNodes(state, placement, Feature.IMAGE_DETAILS_QUERY)
+        List<Node> nodes = engineNodes(state, placement)
                 .sorted(Comparator.comparing(node -> node.getAvailability() != Node.Availability.ACTIVE))
                 .toList();
         DescribeImage.Builder request = DescribeImage.newBuilder().setImage(image.reference());

@@ -1,6 +1,5 @@
 package dev.mure.manager.api.control.service;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
@@ -140,7 +139,7 @@ final class ImageLookup {
     }
 
     private static List<Node> candidates(ClusterState state, TaskSpec task) {
-        return ImageDetailsQuery.engineNodes(state, task.getPlacement(), Feature.AGENT_QUERIES)
+        return ImageDetailsQuery.engineNodes(state, task.getPlacement())
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE)
                 .toList();
     }

@@ -179,17 +179,11 @@ public final class LostHistoryCalls implements ControlMethods.MethodGroup {
 
     /** Returns the leader's response; empty if no other manager is the leader, or it did not get the request. */
     private <Q, R> Optional<R> forward(MethodDescriptor<Q, R> method, Q request)
-            throws RejectedException, StatusException, InterruptedException {
+            throws StatusException, InterruptedException {
         return switch (leader.forward(method, request, LeaderForwarding.timeLeft())) {
             case LeaderClient.Outcome.Succeeded<R>(R response) -> Optional.of(response);
             case LeaderClient.Outcome.NotApplied<R> _ -> Optional.empty();
-            case LeaderClient.Outcome.Failed<R>(Status status, Metadata trailers) -> {
-                if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                            "the leader's version cannot accept lost history: upgrade it, or stop it for a moment");
-                }
-                throw status.asException(trailers);
-            }
+            case LeaderClient.Outcome.Failed<R>(Status status, Metadata trailers) -> throw status.asException(trailers);
         };
     }
 }

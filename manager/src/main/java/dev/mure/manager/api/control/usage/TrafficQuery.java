@@ -3,7 +3,6 @@ package dev.mure.manager.api.control.usage;
 import static dev.mure.manager.api.control.usage.UsageQuery.CACHE_TTL;
 import static dev.mure.manager.api.control.usage.UsageQuery.TIMEOUT;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
@@ -52,9 +51,7 @@ public final class TrafficQuery {
     }
 
     private static List<Node> servingNodes(ClusterState state) {
-        return state.nodes().stream()
-                .filter(node -> TaskStates.isProxying(node) && Feature.DOMAINS.isSupportedBy(node.getDescription()))
-                .toList();
+        return state.nodes().stream().filter(TaskStates::isProxying).toList();
     }
 
     private static Map<String, RequestsCounted> counts(List<Node> nodes, FanOut.NodeQuery query)

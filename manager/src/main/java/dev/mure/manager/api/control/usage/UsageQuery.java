@@ -1,6 +1,5 @@
 package dev.mure.manager.api.control.usage;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.AppliedState;
@@ -31,7 +30,6 @@ public final class UsageQuery {
     static final Duration TIMEOUT = Duration.ofSeconds(3);
     static final Duration CACHE_TTL = Duration.ofSeconds(2);
 
-    private static final String TOO_OLD = "its agent's version does not report usage";
     private static final String NOT_CONNECTED = "its agent is not connected";
     private static final String TIMED_OUT = "its agent did not answer within " + TIMEOUT.toSeconds() + "s";
     private static final AgentQuery QUERY =
@@ -78,14 +76,14 @@ public final class UsageQuery {
         if (node.getState() == NodeState.NODE_STATE_DOWN) {
             return unmeasured("it is down");
         }
-        if (!Feature.AGENT_QUERIES.isSupportedBy(node.getDescription())) {
-            return unmeasured(TOO_OLD);
-        }
         AgentResult result = queries.tryQuery(node.getId(), QUERY, TIMEOUT);
+        if (result.isAgentTooOld()) {
+            return unmeasured("its agent is too old");
+        }
         if (!result.hasResponse()) {
             return unmeasured(result.status().getCode() == Status.Code.DEADLINE_EXCEEDED ? TIMED_OUT : NOT_CONNECTED);
         }
-        return result.response().hasTasksMeasured() ? result.response().getTasksMeasured() : unmeasured(TOO_OLD);
+        return result.response().getTasksMeasured();
     }
 
     private static TasksMeasured unmeasured(String reason) {

@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.explain.network;
 
 import com.google.protobuf.util.Timestamps;
-import dev.mure.features.Feature;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.certificates.DomainViews;
@@ -11,19 +10,16 @@ import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.domain.ProtectionBypass;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
-import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Urgency;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -50,14 +46,6 @@ public final class DomainCauses {
         List<Cause> causes = new ArrayList<>();
         ClosedPorts.ofDomains(state, service).forEach(port -> causes.add(closedPort(port)));
         ProtectionBypass.among(domains).forEach(bypass -> causes.add(bypassed(service, bypass)));
-        boolean hasAllowList = domains.stream().anyMatch(domain -> domain.getAllowCount() > 0);
-        Feature required = hasAllowList ? Feature.ALLOW_LISTS : Feature.DOMAINS;
-        List<Node> older = state.nodes().stream()
-                .filter(node -> TaskStates.isProxying(node) && !required.isSupportedBy(node.getDescription()))
-                .sorted(Comparator.comparing(Node::getName)).toList();
-        if (!older.isEmpty()) {
-            causes.add(unsupported(older));
-        }
         Set<String> names = new HashSet<>();
         for (Domain domain : domains) {
             if (names.add(domain.getName())) {
@@ -152,13 +140,5 @@ public final class DomainCauses {
         String step = "on " + closed.nodes().getFirst().node().getName() + ", stop the process that has the"
                 + " port, or start the agent with another --http-addr, --http-port or --https-port";
         return closed.cause(() -> new Advice(step, "ss -ltnp sport = :" + closed.port().getPublishedPort()));
-    }
-
-    /** The agents of some nodes are too old to serve domains. */
-    private static Cause unsupported(List<Node> nodes) {
-        return new Cause(ProblemKind.OLDER_AGENT, Urgency.URGENCY_WAITS,
-                "its domains are not served on " + ClosedPorts.names(nodes) + ": the agent is older",
-                () -> Advice.upgradeAgent(nodes.getFirst().getName()))
-                .setAffectedNodes(nodes);
     }
 }

@@ -150,7 +150,7 @@ public final class NetworkCauses {
                 .filter(NodeAddress::isIp).map(host -> host.contains(":") ? "IPv6" : "IPv4").orElse("");
     }
 
-    /** A one-sided report counts too, after a while: the peer may be idle, or its agent too old to report. */
+    /** A one-sided report counts too, after a while: the peer may be idle. */
     private boolean isConfirmed(Node reporter, Node peer) {
         return unreachableFrom(peer).contains(reporter.getId()) || haveSettled(reporter, peer);
     }

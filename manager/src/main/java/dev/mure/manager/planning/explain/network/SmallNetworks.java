@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain.network;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
@@ -62,13 +61,10 @@ public record SmallNetworks(ClusterState state) {
                 state.nodes().stream().filter(node -> node.getMeshNumber() > 0 && node.getMeshNumber() <= limit)
                         .toList();
         if (holders.size() < limit) {
-            return Feature.RENUMBERING.isSupportedBy(shutOut.getDescription())
-                    ? new Advice(shutOut.getName()
-                            + " takes a free subnet once it has no task or container in any network:"
-                            + " remove such plain containers, even stopped ones, drain it for a minute, and activate it again",
-                            "mure node update --availability drain "
-                                    + ShellQuoting.quote(NodeReference.of(state, shutOut)))
-                    : Advice.upgradeAgent(shutOut.getName());
+            return new Advice(shutOut.getName()
+                    + " takes a free subnet once it has no task or container in any network:"
+                    + " remove such plain containers, even stopped ones, drain it for a minute, and activate it again",
+                    "mure node update --availability drain " + ShellQuoting.quote(NodeReference.of(state, shutOut)));
         }
         return holders.stream().anyMatch(node -> node.getState() == NodeState.NODE_STATE_DOWN)
                 ? new Advice("remove the nodes that will not return with 'mure node rm', or " + ENLARGE.text(),

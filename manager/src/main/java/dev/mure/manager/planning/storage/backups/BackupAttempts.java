@@ -136,8 +136,6 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
         }
         backups.setPause(result.getPause());
         result.getWarningsList().forEach(this::warn);
-        state.node(backups.getNodeId()).flatMap(BackupNodes::findOlderAgent)
-                .ifPresent(older -> warn("backups are neither checked nor pruned, because " + older));
         List<String> lasting = new ArrayList<>(List.of(result.getError()));
         List<String> temporary = new ArrayList<>();
         List<BackupDestination> retried = new ArrayList<>();

@@ -73,7 +73,7 @@ public final class BackupGroups {
         return new BackupGroups(state, volumes.distinct());
     }
 
-    /** An older agent would pause for each volume, or hold up the others while it waits for them. */
+    /** An agent of the previous release would pause for each volume, or hold up the others while it waits for them. */
     private static boolean canSharePause(ClusterState state, NamedObject record) {
         VolumeBackups backups = record.getVolumeBackups();
         String holderId = BackupRecords.holderId(state, record.getName());

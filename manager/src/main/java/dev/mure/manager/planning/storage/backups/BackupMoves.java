@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.storage.backups;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
@@ -41,7 +40,7 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
 
     /** Returns why the volume's repositories cannot leave the node now. */
     public static Optional<String> findProblem(ClusterState state, Node source) {
-        Optional<String> problem = findNodeProblem(source);
+        Optional<String> problem = VolumeMoves.findTransferProblem(source);
         if (problem.isPresent() || !targets(state, source).isEmpty()) {
             return problem;
         }
@@ -55,17 +54,11 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
                 .toList();
     }
 
-    private static Optional<String> findNodeProblem(Node node) {
-        return VolumeMoves.findTransferProblem(node).or(() -> Feature.BACKUP_MOVES.isSupportedBy(node.getDescription())
-                ? Optional.empty()
-                : Optional.of(node.getName() + " runs an older agent: upgrade it"));
-    }
-
     private static Optional<String> findTargetProblem(Node node) {
         if (node.getLeaving() || node.getAvailability() == Node.Availability.DRAIN) {
             return Optional.of(node.getName() + (node.getLeaving() ? " has left" : " is drained"));
         }
-        return findNodeProblem(node).or(() -> BackupNodes.findResticProblem(node));
+        return BackupNodes.findResticProblem(node);
     }
 
     /** Requests the moves of the node's repositories, unless they are impossible. A move in progress continues. */
@@ -186,7 +179,7 @@ public record BackupMoves(ClusterState state, String volume, VolumeBackups.Build
             if (move.getRetryClockMillis() > 0) {
                 move.setRetries(move.getRetries() + 1).clearRetryClockMillis();
             }
-            findNodeProblem(source).or(() -> findNodeProblem(target.get()))
+            VolumeMoves.findTransferProblem(source).or(() -> VolumeMoves.findTransferProblem(target.get()))
                     .ifPresent(problem -> fail(move, problem, true));
         }
     }

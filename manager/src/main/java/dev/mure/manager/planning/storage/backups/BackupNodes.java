@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.storage.backups;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
@@ -34,24 +33,11 @@ public final class BackupNodes {
                 : Optional.of(node.getName() + " has no restic: install version 0.14 or newer there"));
     }
 
-    /** Returns why a node cannot open a repository now. An older agent would open the place's first one instead. */
-    public static Optional<String> findResticProblem(Node node, int repositoryNumber) {
-        return findResticProblem(node).or(() -> repositoryNumber == 0 ? Optional.empty() : findOlderAgent(node));
-    }
-
-    /** Returns what to do if the node's agent cannot check repositories. */
-    public static Optional<String> findOlderAgent(Node node) {
-        return Feature.VERIFIED_BACKUPS.isSupportedBy(node.getDescription())
-                ? Optional.empty()
-                : Optional.of(node.getName() + " runs an older agent: upgrade it");
-    }
-
     /** Returns the node that reads a repository. For a bucket that is the backup node, which is known to reach it. */
     public static Optional<Node> reader(ClusterState state, VolumeBackups backups, BackupLocation location) {
         return location.getNodeId().isEmpty()
                 ? withRestic(state).stream().min(Comparator
                         .comparing((Node node) -> !NodeSessions.isConnected(node))
-                        .thenComparing(node -> findOlderAgent(node).isPresent())
                         .thenComparing(node -> !node.getId().equals(backups.getNodeId())))
                 : state.node(location.getNodeId());
     }
@@ -61,7 +47,7 @@ public final class BackupNodes {
         if (reader.isEmpty()) {
             return Optional.of("no node can run restic: install rsync and restic on one, and see 'mure doctor'");
         }
-        return findResticProblem(reader.get(), location.getRepositoryNumber())
+        return findResticProblem(reader.get())
                 .or(() -> BackupSecrets.findProblem(state, location.getDestination()));
     }
 

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.storage.backups;
 
-import dev.mure.features.Feature;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.store.ClusterState;
@@ -61,8 +60,7 @@ public final class BackupOrders {
         BackupVerification verification = location.getVerification();
         if (BackupRecords.isDeleting(location)) {
             // A restore may still be reading the original of a repository that has moved.
-            if (location.getNodeId().equals(nodeId) && (number == 0 || checksRepositories(state, nodeId))
-                    && !VolumeMoves.readsBackups(state, record.getName())) {
+            if (location.getNodeId().equals(nodeId) && !VolumeMoves.readsBackups(state, record.getName())) {
                 orders.addOrdersBuilder().setId(location.getDeleteOrderId())
                         .setOperationId(location.getDeleteOrderId()).setVolume(record.getName())
                         .setDeleteRepository(DeleteRepositoryOrder.newBuilder().setRepositoryNumber(number));
@@ -77,10 +75,7 @@ public final class BackupOrders {
     private static void addMoveOrder(VolumeOrders.Builder orders, ClusterState state, NamedObject record,
             BackupLocation location, String nodeId) {
         BackupMove move = location.getMove();
-        // An agent that was downgraded would serve the volume instead.
-        if (move.getOperationId().isEmpty()
-                || state.node(nodeId).filter(node -> Feature.BACKUP_MOVES.isSupportedBy(node.getDescription()))
-                        .isEmpty()) {
+        if (move.getOperationId().isEmpty()) {
             return;
         }
         VolumeOrder.Builder order =
@@ -95,10 +90,6 @@ public final class BackupOrders {
             orders.addOrders(order.setId(BackupMoves.orderId(move)).setCopyRepository(CopyRepositoryOrder.newBuilder()
                     .setSource(VolumeMoves.source(state, location.getNodeId())).setFirstNumber(number)));
         }
-    }
-
-    private static boolean checksRepositories(ClusterState state, String nodeId) {
-        return state.node(nodeId).filter(node -> BackupNodes.findOlderAgent(node).isEmpty()).isPresent();
     }
 
     /**
@@ -132,14 +123,11 @@ public final class BackupOrders {
                 .setSource(VolumeMoves.source(state, run.getSourceNodeId()))
                 .setSeries(backups.getSeries())
                 .setCompleteMoment(backups.getCompleteMoment())
+                .setKeep(run.getPolicy().getKeep())
                 .setManual(!backups.getStatus().getRunsList().getLast().hasDue() && !run.getReplacesLost())
                 // A move or restore raises the generation.
                 .setStartedEmpty(backups.getStartedEmpty() && serve(state, record).getGeneration() <= 1);
         BackupGroups.ofAttempt(run).ifPresent(order::setGroup);
-        // An older agent would prune protected snapshots too.
-        if (checksRepositories(state, backups.getNodeId())) {
-            order.setKeep(run.getPolicy().getKeep());
-        }
         for (BackupDestination destination : run.getPolicy().getDestinationsList()) {
             BackupLocation location = BackupLocations.next(backups, destination, backups.getNodeId());
             order.addRepositories(BackupLocations

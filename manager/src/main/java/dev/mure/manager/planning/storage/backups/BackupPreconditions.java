@@ -51,9 +51,8 @@ public final class BackupPreconditions {
                 && !BackupNodes.isSingleServer(state, holderId))) {
             return Optional.of(BackupNodes.explainShortage(state, BackupRecords.runPolicy(backups), holderId));
         }
-        int number = BackupLocations.next(backups, destination, node.get().getId()).getRepositoryNumber();
         return BackupSecrets.findProblem(state, destination).map(problem -> destination.getS3() + ": " + problem)
-                .or(() -> BackupNodes.findResticProblem(node.get(), number));
+                .or(() -> BackupNodes.findResticProblem(node.get()));
     }
 
     /**

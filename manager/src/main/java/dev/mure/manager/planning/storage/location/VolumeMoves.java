@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.storage.location;
 
+import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.task.Eviction;
@@ -243,7 +244,7 @@ public final class VolumeMoves {
         if (!HeldNodes.isReadyAndNotHeld(node)) {
             return Optional.of(node.getName() + (HeldNodes.isHeld(node) ? " is held" : " is down"));
         }
-        if (!node.getDescription().hasVolumeSupport()) {
+        if (AgentCompatibility.isTooOld(node) || !node.getDescription().hasVolumeSupport()) {
             return Optional.of(node.getName() + " runs an agent that cannot transfer volumes: upgrade it");
         }
         return Optional.of(node.getDescription().getVolumeSupport().getProblem()).filter(text -> !text.isEmpty())

@@ -32,8 +32,7 @@ public final class VolumeRecords {
     public static final SlotKey FUTURE_USER = SlotKey.getDefaultInstance();
 
     /**
-     * Stands in for the user of data that was found on a node, until a slot that follows its data has run there. Older
-     * managers take it for the slot of a removed service.
+     * Stands in for the user of data that was found on a node, until a slot that follows its data has run there.
      */
     static final SlotKey FOUND_DATA = SlotKey.newBuilder().setSlot(1).build();
 

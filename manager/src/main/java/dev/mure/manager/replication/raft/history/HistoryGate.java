@@ -32,7 +32,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
  */
 public final class HistoryGate implements GrpcServices.Customizer {
 
-    /** The history is an unknown field of Ratis' messages, which older releases ignore. */
+    /** The history is an unknown field of Ratis' messages. */
     private static final int FIELD_NUMBER = 7370;
     /** Longer than the ping interval: entries wait only after a start or an outage. */
     private static final Duration MAX_AGE_FOR_ENTRIES = Duration.ofSeconds(10);
@@ -108,7 +108,7 @@ public final class HistoryGate implements GrpcServices.Customizer {
             }
             try {
                 if (message instanceof RequestVoteRequestProto vote && PeerTimeouts.isPing(vote.getServerRequest())) {
-                    onPing(vote, message);
+                    onPing(vote);
                 } else if (isFromConflictingPeer(message)) {
                     close(CONFLICT);
                 } else {
@@ -127,14 +127,8 @@ public final class HistoryGate implements GrpcServices.Customizer {
             }
         }
 
-        private void onPing(RequestVoteRequestProto ping, Q message) {
-            Optional<ManagerHistory> history = historyIn(ping);
-            histories.record(sender(ping.getServerRequest()), history);
-            if (history.isEmpty()) {
-                // An older release expects Ratis' error.
-                super.onMessage(message);
-                return;
-            }
+        private void onPing(RequestVoteRequestProto ping) {
+            historyIn(ping).ifPresent(history -> histories.record(sender(ping.getServerRequest()), history));
             @SuppressWarnings("unchecked") // The response type of the method that takes this request.
             A response = (A) RequestVoteReplyProto.newBuilder().setUnknownFields(encode(histories.own())).build();
             call.sendHeaders(new Metadata());

@@ -51,7 +51,7 @@ public final class PeerHistories {
     }
 
     /**
-     * @param history empty if the peer's release reports none
+     * @param history empty if the peer has not reported one
      * @param historyExpiry when the history becomes old; a later report without one does not extend that
      */
     private record Report(Optional<ManagerHistory> history, Deadline historyExpiry, long nanos) {}
@@ -117,15 +117,10 @@ public final class PeerHistories {
         return new ManagerHistories(own, peers);
     }
 
-    /**
-     * Records a ping from a peer, or its response to one.
-     *
-     * @param history empty if the peer's release reports none
-     */
-    public void record(String peerId, Optional<ManagerHistory> history) {
-        reports.put(peerId, newReport(history));
-        History.Verdict verdict =
-                history.map(peer -> History.ofManager(own(), peer)).orElse(History.Verdict.CONSISTENT);
+    /** Records a ping from a peer, or its response to one. */
+    public void record(String peerId, ManagerHistory history) {
+        reports.put(peerId, newReport(Optional.of(history)));
+        History.Verdict verdict = History.ofManager(own(), history);
         if (verdict != History.Verdict.LOST) {
             loggedConflicts.remove(peerId);
         } else if (loggedConflicts.add(peerId)) {

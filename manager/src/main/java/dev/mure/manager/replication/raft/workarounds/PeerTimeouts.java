@@ -25,7 +25,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
  */
 public final class PeerTimeouts {
 
-    /** The default of the releases that announce no timeout. Also assumed until a peer's first ping. */
+    /** The timeout that is assumed until a peer announces its own. */
     static final Duration UNANNOUNCED = Duration.ofMillis(150);
 
     private static final RaftGroupIdProto NO_GROUP =

@@ -4,7 +4,6 @@ import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateObjects;
@@ -87,12 +86,10 @@ class DomainCausesTest {
         cluster.addNode("n1", agent());
         cluster.addNode("n2", agent().addClosedPorts(ClosedPort.newBuilder().setProtocol(PortConfig.Protocol.TCP)
                 .setNumber(80).setReason("nginx (process 7) has it")));
-        cluster.addNode("n3", NodeDescription.newBuilder().setFeatureLevel(Feature.DOMAINS.level() - 1));
         cluster.put("shop", NAME + ":1,tls=off");
 
         assertThat(explain()).extracting(Explanation::getSummary).containsExactly(
-                "port 80 does not answer on n2: nginx (process 7) has it",
-                "its domains are not served on n3: the agent is older");
+                "port 80 does not answer on n2: nginx (process 7) has it");
     }
 
     @ParameterizedTest

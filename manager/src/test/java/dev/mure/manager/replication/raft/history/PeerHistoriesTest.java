@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ManagerHistory;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -54,8 +53,8 @@ class PeerHistoriesTest {
         PeerHistories histories = new PeerHistories(new FakeMember(), nanos::get);
         ManagerHistory voter = ManagerHistory.newBuilder().setRaftPeerId(VOTER).setHasLeader(true).build();
         ManagerHistory former = voter.toBuilder().setRaftPeerId("m3-1").build();
-        histories.record(VOTER, Optional.of(voter));
-        histories.record("m3-1", Optional.of(former));
+        histories.record(VOTER, voter);
+        histories.record("m3-1", former);
 
         nanos.set(TimeUnit.SECONDS.toNanos(14));
         histories.recordNoHistory(VOTER);

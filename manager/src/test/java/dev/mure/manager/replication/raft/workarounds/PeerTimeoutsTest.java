@@ -24,7 +24,7 @@ class PeerTimeoutsTest {
     private final RaftRpcRequestProto ping = PeerTimeouts.ping("b", "a", Duration.ofMillis(600)).getServerRequest();
 
     @Test
-    void assumesTheTimeoutOfOlderReleasesUntilAPeerAnnouncesItsOwn() {
+    void assumesAShortTimeoutUntilAPeerAnnouncesItsOwn() {
         assertThat(timeouts.of("b")).hasMillis(150);
         timeouts.record(ping);
         assertThat(timeouts.of("b")).hasMillis(600);
@@ -32,7 +32,7 @@ class PeerTimeoutsTest {
     }
 
     @Test
-    void thePingOfADowngradedPeerWithdrawsItsTimeout() {
+    void aPingWithoutATimeoutWithdrawsTheAnnouncedOne() {
         timeouts.record(ping);
         timeouts.record(ping.toBuilder().clearTimeoutMs().build());
         assertThat(timeouts.of("b")).hasMillis(150);

@@ -8,19 +8,19 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaConstructor;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.NameSuggestion;
 import dev.mure.manager.planning.Plan;
-import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.StartPermit;
 import dev.mure.manager.planning.start.StartGate;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.TaskState;
 import java.net.InetAddress;
 import java.util.List;
@@ -57,25 +57,37 @@ class ManagerArchitectureTest {
         slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(MANAGER);
     }
 
-    /** {@code Plan.Builder.setDesiredState} refuses to start a task, so these are all the ways. */
+    /** {@code Plan.Builder} starts a task only with a permit, and {@code NewTask} asks the gate itself. */
     @Test
     void tasksStartOnlyThroughTheStartGate() {
-        List<JavaMethod> starts = Stream.concat(MANAGER.get(Plan.Builder.class).getMethods().stream(),
-                MANAGER.get(NewTask.class).getMethods().stream())
-                .filter(method -> List.of("start", "startAfterStopOf", "alongside", "running")
-                        .contains(method.getName()))
-                .toList();
+        assertThat(usersOf(StartPermit.class, JavaConstructor.CONSTRUCTOR_NAME)).containsOnly("StartGate");
+        // This permit ignores the other tasks of the slot.
+        assertThat(usersOf(StartGate.class, "permitAlongside")).containsOnly("SurgeGate");
+        // FailurePlanner builds only the record of a task that has ended.
+        assertThat(usersOf(DesiredState.Builder.class, "setState", "planning", "operations"))
+                .containsOnly("NewTask", "FailurePlanner");
+        // Some requests build their own mutations, to remove tasks.
+        assertThat(usersOf(SetDesiredState.Builder.class, "setState", "planning", "operations"))
+                .filteredOn(usersOf(TaskState.class, "TASK_STATE_RUNNING").toList()::contains)
+                .containsOnly("Plan$Builder");
+    }
 
-        assertThat(starts).hasSize(4);
-        assertThat(starts.stream().flatMap(method -> method.getCallsOfSelf().stream()).map(JavaAccess::getOriginOwner))
-                .allMatch(starter -> starter.getAccessesFromSelf().stream()
-                        .anyMatch(access -> access.getTargetOwner().isEquivalentTo(StartGate.class)
-                                && access.getName().startsWith("isOpen")),
-                        "asks the gate");
-        noClasses().that().resideInAnyPackage(packagePattern("planning"), packagePattern("operations"))
-                // FailurePlanner builds only the record of a task that has ended.
-                .and().doNotHaveSimpleName("NewTask").and().doNotHaveSimpleName("FailurePlanner")
-                .should().callMethod(DesiredState.Builder.class, "setState", TaskState.class).check(MANAGER);
+    @Test
+    void updatesStopOldTasksOnlyThroughTheStopGate() {
+        assertThat(usersOf(TaskState.class, "TASK_STATE_SHUTDOWN", "planning.rollout")).containsOnly("StopGate");
+        // These cancel only new tasks, and tasks that were prepared needlessly.
+        assertThat(usersOf(Plan.Builder.class, "cancel", "planning.rollout"))
+                .containsOnly("SlotSwaps", "SlotFallback", "SlotOutcomes", "RolloutPlanner");
+    }
+
+    /** Names the classes that call, reference or read a member, in the given packages or else anywhere. */
+    private static Stream<String> usersOf(Class<?> owner, String member, String... packages) {
+        String[] patterns = Stream.of(packages).map(ManagerArchitectureTest::packagePattern).toArray(String[]::new);
+        return MANAGER.stream().filter(type -> patterns.length == 0 || resideInAnyPackage(patterns).test(type))
+                .filter(type -> type.getAccessesFromSelf().stream()
+                        .anyMatch(access -> access.getTargetOwner().isEquivalentTo(owner)
+                                && access.getName().equals(member)))
+                .map(type -> type.getName().substring(type.getPackageName().length() + 1));
     }
 
     @Test

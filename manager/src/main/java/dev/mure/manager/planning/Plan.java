@@ -56,10 +56,12 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups, SortedSet<String> 
             add(Mutation.newBuilder().setCreateTask(task));
         }
 
-        /** Sets the desired state to RUNNING. The caller must have asked the {@code StartGate}. */
-        public void start(Task task) {
-            add(Mutation.newBuilder().setSetDesiredState(
-                    SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_RUNNING)));
+        /** Sets the desired state to RUNNING. */
+        public void start(StartPermit permit) {
+            SetDesiredState.Builder change = SetDesiredState.newBuilder().setTaskId(permit.task().getId())
+                    .setState(TaskState.TASK_STATE_RUNNING);
+            permit.afterStopOf().map(Task::getId).ifPresent(change::setStartAfterStopOf);
+            add(Mutation.newBuilder().setSetDesiredState(change));
         }
 
         public void setDesiredState(Task task, TaskState state) {
@@ -68,18 +70,6 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups, SortedSet<String> 
             }
             add(Mutation.newBuilder()
                     .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
-        }
-
-        /**
-         * Sets the desired state to RUNNING, but has the agent wait until a predecessor on the same node has
-         * terminated.
-         */
-        public void startAfterStopOf(Task task, Task predecessor) {
-            add(Mutation.newBuilder()
-                    .setSetDesiredState(SetDesiredState.newBuilder()
-                            .setTaskId(task.getId())
-                            .setState(TaskState.TASK_STATE_RUNNING)
-                            .setStartAfterStopOf(predecessor.getId())));
         }
 
         /**

@@ -126,7 +126,7 @@ public record CreateRun(String id, String taskId, CreateRunRequest request) impl
         Task placed = next.task(taskId).orElseThrow().toBuilder().setNodeId(nodeId).build();
         Optional<RemovalFence.Blocker> user = RunData.otherUser(next, placed);
         if (user.isPresent() && TaskStates.isDesired(user.get().task())) {
-            throw refusal(new RemovalFence(next).describe(user.get())
+            throw refusal(user.get().describe(next)
                     + ": run without writable mounts (--no-volumes), or share them (--share-volumes)");
         }
     }

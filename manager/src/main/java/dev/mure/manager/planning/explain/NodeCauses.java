@@ -21,14 +21,13 @@ import dev.mure.manager.planning.node.MeshNodes;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.node.RefusedAgents;
 import dev.mure.manager.planning.node.SessionContinuity;
+import dev.mure.manager.planning.orchestrator.EvictionGate;
+import dev.mure.manager.planning.orchestrator.EvictionGate.Decision;
 import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.scheduler.FailingNodes;
-import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.storage.location.BindLocator;
-import dev.mure.manager.planning.storage.location.MoveFence;
+import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.NodeReference;
@@ -48,11 +47,12 @@ import dev.mure.v1.Origin;
 import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskState;
 import dev.mure.v1.Urgency;
 import dev.mure.v1.VolumeMove;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -68,12 +68,18 @@ final class NodeCauses {
      *
      * @param blockedBy the problem that blocks the eviction; empty if the eviction merely takes time
      */
-    private record RemainingTask(Task task, String reason, Optional<Cause> blockedBy) {}
+    private record RemainingTask(Task task, String reason, Optional<Cause> blockedBy) {
+
+        RemainingTask(Task task, String reason) {
+            this(task, reason, Optional.empty());
+        }
+    }
 
     private final ClusterState state;
     private final long nowMillis;
     private final ManagerObservations managers;
     private final SlotCauses slotCauses;
+    private final Map<String, EvictionGate> gateByService = new HashMap<>();
 
     NodeCauses(ClusterState state, long nowMillis, ManagerObservations managers, SlotCauses slotCauses) {
         this.state = state;
@@ -295,61 +301,47 @@ final class NodeCauses {
 
     private RemainingTask explainRemaining(Task task) {
         if (EffectiveTaskState.isLost(state, task)) {
-            return new RemainingTask(task, "its node is down", Optional.empty());
+            return new RemainingTask(task, "its node is down");
         }
-        if (!TaskStates.isDesired(task)) {
-            return new RemainingTask(task, "is stopping", Optional.empty());
+        Optional<Service> service = state.service(task.getServiceId());
+        if (!TaskStates.isDesired(task) || service.isEmpty()) {
+            return new RemainingTask(task, "is stopping");
         }
-        Optional<VolumeMove> move = new MoveFence(state).moveOf(task);
-        if (move.isPresent()) {
-            return new RemainingTask(task, "leaves with its data", move.map(new MoveCauses(state)::moving));
-        }
-        if (Eviction.isDeferredForJob(state, task)) {
-            return new RemainingTask(task, "is a running job: the drain waits for it to finish", Optional.empty());
-        }
-        if (state.service(task.getServiceId()).filter(service -> service.hasGlobal() && !service.hasJob())
-                .isPresent()) {
-            return new RemainingTask(task, "is global: it stops after the node's other tasks", Optional.empty());
-        }
-        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Task> successor =
-                slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.fillsSlot(state, other)).findFirst();
-        Optional<Cause> blockedBy = successor.flatMap(_ -> slotCauses.of(slot));
-        if (blockedBy.isPresent()) {
-            return new RemainingTask(task, "its replacement task is not running", blockedBy);
-        }
-        boolean successorStarting = successor
-                .filter(next -> TaskStates.isBefore(next.getStatus().getState(), TaskState.TASK_STATE_READY)
-                        || next.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
-                .isPresent();
-        return successorStarting
-                ? new RemainingTask(task, "its replacement task is starting", Optional.empty())
-                : state.service(task.getServiceId())
-                        .map(service -> explainDelayedEviction(service, task))
-                        .orElseGet(() -> new RemainingTask(task, "is stopping", Optional.empty()));
+        EvictionGate gate = gateByService.computeIfAbsent(task.getServiceId(),
+                _ -> EvictionGate.of(state, service.get(), nowMillis));
+        return switch (gate.decisionFor(task)) {
+            case Decision.LeavesWithData(VolumeMove move) ->
+                    new RemainingTask(task, "leaves with its data", Optional.of(new MoveCauses(state).moving(move)));
+            case Decision.RunningJob _ -> new RemainingTask(task, "is a running job: the drain waits for it to finish");
+            case Decision.StopsLast _ -> new RemainingTask(task, "is global: it stops after the node's other tasks");
+            case Decision.LeftToRollout _ -> awaitingReplacement(task, "the update in progress moves it");
+            case Decision.ExtraTask _ -> awaitingReplacement(task, "waits for another task of its slot");
+            case Decision.AwaitsSuccessor _ -> awaitingReplacement(task, "its replacement task is starting");
+            case Decision.DataInUse(DataConflict conflict) ->
+                    awaitingReplacement(task, "its replacement task " + conflict.describeWait(state));
+            case Decision.Retry retry -> new RemainingTask(task,
+                    "its replacement task failed, and will be retried: " + retry.failed().getStatus().getError());
+            case Decision.NoBudget(DisruptionBudget budget) ->
+                    awaitingBudget(task, service.get(), budget.firstUnavailable());
+            case Decision.Queued _ -> new RemainingTask(task, "is queued");
+            case Decision.Replace _ -> new RemainingTask(task, "is queued");
+            case Decision.Stop _ -> new RemainingTask(task, "is stopping");
+        };
     }
 
-    private RemainingTask explainDelayedEviction(Service service, Task task) {
-        List<Slot> allSlots = Slot.existingOf(state, service.getId());
-        boolean movedByRollout = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
-                && !new CurrentSpec(state, service).isUpToDate(task);
-        if (movedByRollout) {
-            return new RemainingTask(task, "the update in progress moves it", Optional.empty());
-        }
-        if (new DisruptionBudget(state, service, allSlots, nowMillis).remaining() > 0) {
-            return new RemainingTask(task, "is queued", Optional.empty());
-        }
-        Optional<Slot> unavailableSlot = allSlots.stream()
-                .filter(slot -> slot.tasks()
-                        .stream()
-                        .noneMatch(other -> EffectiveTaskState.isRunning(state, other) && TaskStates.isDesired(other)))
-                .findFirst();
+    /** Gives the problem of the task's replacement, if that has one, and otherwise the reason. */
+    private RemainingTask awaitingReplacement(Task task, String reason) {
+        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
+        Optional<Cause> problem = slot.desiredTasks().getLast().equals(task) ? Optional.empty() : slotCauses.of(slot);
+        return new RemainingTask(task, problem.isPresent() ? "its replacement task is not running" : reason, problem);
+    }
+
+    private RemainingTask awaitingBudget(Task task, Service service, Optional<Slot> unavailable) {
         return new RemainingTask(task,
                 (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")
                         + " allows no further task of its service to stop"
-                        + unavailableSlot
-                                .map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " does not run")
-                                .orElse(""),
-                unavailableSlot.flatMap(slotCauses::of));
+                        + unavailable.map(slot -> " while " + SlotName.of(state, slot.tasks().getLast())
+                                + " is out of service").orElse(""),
+                unavailable.flatMap(slotCauses::of));
     }
 }

@@ -5,40 +5,31 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.rollout.DisruptionBudget;
+import dev.mure.manager.planning.orchestrator.EvictionGate.Decision;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
-import dev.mure.manager.planning.storage.location.DataLocator;
-import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.QuietSlots;
-import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.NodeConditions;
-import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Node;
 import dev.mure.v1.Restart;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
  * Moves tasks off nodes that are drained, shut down or no longer meet the tasks' constraints. Unlike SwarmKit, it moves a few
  * tasks at a time, prepares the new task elsewhere before the old one is asked to stop, follows the order in the
- * service's update config, and respects the disruption budget.
+ * service's update config, and respects the disruption budget. The {@link EvictionGate} decides each step.
  *
  * <p>A task that a user has asked to restart is replaced in the same way, but its successor may stay on the node.
  *
@@ -47,9 +38,6 @@ import java.util.stream.Collectors;
  * immediately, because that causes no disruption.
  */
 final class EvictionPlanner implements Planner {
-
-    private static final Comparator<Task> KEPT_FIRST_PRIMARY_LAST =
-            Comparator.comparing((Task task) -> !TaskStates.isKeptUnhealthy(task)).thenComparing(TaskStates::isPrimary);
 
     private final IdSource ids;
 
@@ -66,7 +54,7 @@ final class EvictionPlanner implements Planner {
             boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service)
                     || !state.slotIndex(service.getId()).toRestart().isEmpty();
             if (!service.getRemoved() && service.hasReplicated() && mayEvict) {
-                new Evictions(state, service, nowMillis, plan).run();
+                evict(state, service, nowMillis, plan);
             }
         }
         return plan.build();
@@ -99,207 +87,65 @@ final class EvictionPlanner implements Planner {
                         || !NewFields.of(spec).equals(NewFields.NONE));
     }
 
-    /** Plans the evictions of one service. */
-    private final class Evictions {
-        private final ClusterState state;
-        private final Service service;
-        private final CurrentSpec current;
-        private final boolean rolloutInProgress;
-        private final long nowMillis;
-        private final Plan.Builder plan;
-        private final DataLocator dataLocator;
-        private final StartGate gate;
-        private final MoveFence moves;
-
-        Evictions(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
-            this.state = state;
-            this.service = service;
-            this.current = new CurrentSpec(state, service);
-            this.rolloutInProgress = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent();
-            this.nowMillis = nowMillis;
-            this.plan = plan;
-            this.dataLocator = new DataLocator(state);
-            this.gate = new StartGate(state);
-            this.moves = new MoveFence(state);
+    private void evict(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
+        QuietSlots quiet = QuietSlots.of(state, service);
+        List<Task> misplaced = quiet.others().stream().flatMap(slot -> slot.desiredTasks().stream())
+                .filter(task -> EffectiveTaskState.waitsToStart(state, task) && Eviction.isDue(state, task)).toList();
+        for (Task task : misplaced) {
+            plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
+            plan.cancel(task);
         }
-
-        void run() {
-            QuietSlots quiet = QuietSlots.of(state, service);
-            List<Slot> slots = quiet.others();
-            List<Task> misplaced = slots.stream().flatMap(slot -> slot.desiredTasks().stream())
-                    .filter(this::isPreparedOnWrongNode).toList();
-            for (Task task : misplaced) {
-                plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
-                plan.cancel(task);
-            }
-            if (!misplaced.isEmpty()) {
-                // The slots have changed, so they are re-evaluated in the next pass.
-                return;
-            }
-            slots.forEach(this::cancelUnneededSuccessor);
-            List<Slot> toEvict = slots.stream().filter(this::needsEviction)
-                    .sorted(Comparator.comparing(slot -> servingTask(slot).orElseThrow(), KEPT_FIRST_PRIMARY_LAST))
-                    .toList();
-            if (toEvict.isEmpty()) {
-                return;
-            }
-            DisruptionBudget budget = new DisruptionBudget(state, service, slots, quiet.count(), nowMillis);
-            int budgetLeft = budget.remaining();
-            if (budgetLeft <= 0) {
-                budget.growsAtMillis().ifPresent(at -> plan.wakeAt(TimerKey.service(service.getId()), at));
-            }
-            long lanes = DisruptionBudget.lanes(service.getUpdate().getParallelism(), slots.size() + quiet.count());
-            long freeLanes = lanes - toEvict.stream().filter(slot -> successor(slot).isPresent()).count();
-            for (Slot slot : toEvict) {
-                Task old = servingTask(slot).orElseThrow();
-                Optional<Task> successor = successor(slot);
-                if (successor.isPresent()) {
-                    if (mayStop(slot, old, successor.get(), budgetLeft)) {
-                        plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-                        budgetLeft -= TaskStates.isAvailable(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
+        if (!misplaced.isEmpty()) {
+            // The slots have changed, so they are re-evaluated in the next pass.
+            return;
+        }
+        StartGate startGate = new StartGate(state);
+        EvictionGate gate = new EvictionGate(state, service, quiet, startGate, nowMillis);
+        quiet.others().forEach(slot -> gate.unneededSuccessor(slot).ifPresent(plan::cancel));
+        gate.reopensAt().ifPresent(at -> plan.wakeAt(TimerKey.service(service.getId()), at));
+        for (Task old : gate.queue()) {
+            switch (gate.decide(old)) {
+                case Decision.Replace step -> {
+                    plan.create(newSuccessor(state, service, old, step, startGate));
+                    gate.countSuccessor();
+                }
+                case Decision.Stop(boolean disrupts) -> {
+                    plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
+                    if (disrupts) {
+                        gate.countStop();
                     }
-                } else if ((freeLanes > 0 || TaskStates.isKeptUnhealthy(old)) && hasSingleTask(slot)) {
-                    // A kept task needs no lane: the slots that have one may be waiting for its part of the budget.
-                    Optional<Task> failed = slot.lastFailedSuccessor(old);
-                    long retryAt = failed.map(this::retryAtMillis).orElse(0L);
-                    if (nowMillis < retryAt) {
-                        plan.wakeAt(TimerKey.service(service.getId()), retryAt);
-                    } else if (!mayStartFirst(old) || slot.hasNoStoppingTasks(state)) {
-                        plan.create(newSuccessor(slot, old, failed));
-                        freeLanes--;
-                    }
+                }
+                case Decision.Retry retry -> plan.wakeAt(TimerKey.service(service.getId()), retry.atMillis());
+                default -> {
+                    // The other waits end with a change of the state.
                 }
             }
         }
+    }
 
-        /**
-         * True if the slot's task must be evicted. A slot that a rollout replaces anyway is left to the rollout, unless
-         * the eviction's successor is already running. A task whose volume is being moved serves until the move stops it.
-         */
-        private boolean needsEviction(Slot slot) {
-            return servingTask(slot).filter(task -> Eviction.isDue(state, task) && moves.moveOf(task).isEmpty())
-                    .filter(task -> !rolloutInProgress || current.isUpToDate(task)
-                            || successor(slot).filter(TaskStates::isRunning).isPresent())
-                    .isPresent();
-        }
+    /**
+     * A task that matches the current spec under an older revision is replaced with the current revision, so that the
+     * current placement applies.
+     */
+    private Task newSuccessor(ClusterState state, Service service, Task old, Decision.Replace step, StartGate gate) {
+        CurrentSpec current = new CurrentSpec(state, service);
+        long revision = current.isUpToDate(old) ? current.revision() : old.getRevision();
+        boolean startFirst = step.mayStartFirst() && choosesStartFirst(state, service, old, revision);
+        Task.Builder successor = NewTask.successor(ids, old, revision, startFirst, gate);
+        step.failed().ifPresent(task -> successor.setRestart(Restart.newBuilder()
+                .setInARow(task.getRestart().getInARow() + 1).setAttempts(old.getRestart().getAttempts())));
+        return successor.build();
+    }
 
-        /** True if the old task is the only task that fills the slot. */
-        private boolean hasSingleTask(Slot slot) {
-            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).count() == 1;
-        }
-
-        /** Returns the oldest serving task. A newer one, if any, is its replacement. */
-        private Optional<Task> servingTask(Slot slot) {
-            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task))
-                    .findFirst();
-        }
-
-        private Optional<Task> successor(Slot slot) {
-            return servingTask(slot).flatMap(old -> slot.otherTasks(old)
-                    .stream()
-                    .filter(task -> EffectiveTaskState.fillsSlot(state, task) && hasSameSpec(old, task))
-                    .findFirst());
-        }
-
-        private boolean hasSameSpec(Task old, Task task) {
-            return task.getRevision() == old.getRevision() || (current.isUpToDate(old) && current.isUpToDate(task));
-        }
-
-        /**
-         * A task that matches the current spec under an older revision is replaced with the current revision, so that
-         * the current placement applies.
-         */
-        private long revisionFor(Task old) {
-            return current.isUpToDate(old) ? current.revision() : old.getRevision();
-        }
-
-        /**
-         * True if the old task may be stopped: the successor is running, or it is prepared, no other task of the slot
-         * is stopping, and the disruption budget allows the stop.
-         */
-        private boolean mayStop(Slot slot, Task old, Task successor, int budgetLeft) {
-            if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
-                return TaskStates.isAvailable(successor)
-                        || (TaskStates.isRunning(successor) && !TaskStates.isAvailable(old));
-            }
-            boolean ready = !TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
-            return (ready || waitsForNode(successor, old)) && slot.hasNoStoppingTasks(state)
-                    && !gate.isDataInUse(successor) && (budgetLeft > 0 || !TaskStates.isAvailable(old));
-        }
-
-        /**
-         * True if the successor's data is on the drained node, so that the successor cannot be prepared until the node
-         * is reactivated.
-         */
-        private boolean waitsForNode(Task successor, Task old) {
-            return EffectiveTaskState.isUnassigned(successor)
-                    && dataLocator.allowedNodes(successor).isOnly(old.getNodeId())
-                    && state
-                            .node(old.getNodeId())
-                            .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
-                            .isPresent();
-        }
-
-        /** A failed successor is retried with the backoff of the restart policy. */
-        private long retryAtMillis(Task failed) {
-            return failed.getStatus().getClockMillis() + Math.max(1_000, RestartPolicyRule
-                    .delayMillis(EffectiveTaskState.restartPolicy(state, failed), failed.getRestart().getInARow() + 1));
-        }
-
-        private Task newSuccessor(Slot slot, Task old, Optional<Task> failed) {
-            Task.Builder successor = mayStartFirst(old) && choosesStartFirst(old)
-                    ? NewTask.alongside(ids, old, revisionFor(old))
-                    : NewTask.gated(ids, slot.id(), revisionFor(old), Optional.of(old));
-            failed.ifPresent(task -> successor.setRestart(Restart.newBuilder()
-                    .setInARow(task.getRestart().getInARow() + 1).setAttempts(old.getRestart().getAttempts())));
-            return successor.build();
-        }
-
-        private boolean mayStartFirst(Task old) {
-            return TaskStates.isAvailable(old) && allowsStartFirst()
-                    && (Eviction.mustLeaveNode(state, old) ? gate.isOpenAlongside(old) : gate.isOpenInPlace(old));
-        }
-
-        /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */
-        private boolean allowsStartFirst() {
-            return switch (service.getUpdate().getOrder()) {
-                case START_FIRST -> true;
-                case AUTO -> state.currentRevision(service)
-                        .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
-                        .isEmpty();
-                case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> false;
-            };
-        }
-
-        /**
-         * True if the new task should start first. START_FIRST waits for capacity if necessary; AUTO falls back to
-         * stopping the old task first. The result also changes with nodes that are unrelated to the service, so no slot
-         * may wait because of it.
-         */
-        private boolean choosesStartFirst(Task old) {
-            return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
-                    || state.revision(service.getId(), revisionFor(old))
-                            .filter(revision -> ClusterCapacity.startFirstBlocker(state, service, revision, old)
-                                    .isEmpty())
-                            .isPresent();
-        }
-
-        private boolean isPreparedOnWrongNode(Task task) {
-            return EffectiveTaskState.waitsToStart(state, task) && Eviction.isDue(state, task);
-        }
-
-        /**
-         * Cancels a successor that is no longer needed, because the node was reactivated before the move finished, or
-         * came back before the successor was started.
-         */
-        private void cancelUnneededSuccessor(Slot slot) {
-            Optional<Task> old = servingTask(slot);
-            if (old.isPresent() && !Eviction.isDue(state, old.get()) && !moves.blocks(old.get())) {
-                successor(slot)
-                        .filter(task -> task.getPredecessorId().equals(old.get().getId())
-                                || task.getDesired().getState() == TaskState.TASK_STATE_READY)
-                        .ifPresent(plan::cancel);
-            }
-        }
+    /**
+     * True if the new task should start first. START_FIRST waits for capacity if necessary; AUTO falls back to stopping
+     * the old task first. The result also changes with nodes that are unrelated to the service, so no slot may wait
+     * because of it.
+     */
+    private static boolean choosesStartFirst(ClusterState state, Service service, Task old, long revision) {
+        return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
+                || state.revision(service.getId(), revision)
+                        .filter(next -> ClusterCapacity.startFirstBlocker(state, service, next, old).isEmpty())
+                        .isPresent();
     }
 }

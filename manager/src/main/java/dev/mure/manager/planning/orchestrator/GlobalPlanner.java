@@ -133,7 +133,7 @@ public final class GlobalPlanner implements Planner {
             while (!usedNumbers.add(number)) {
                 number++;
             }
-            plan.create(NewTask.firstInSlot(ids, new SlotId(service.getId(), number), service, gate)
+            plan.create(NewTask.firstInSlot(state, ids, new SlotId(service.getId(), number), service, gate)
                     .setOnlyNodeId(node.getId())
                     .setScheduledRun(scheduledRun)
                     .build());

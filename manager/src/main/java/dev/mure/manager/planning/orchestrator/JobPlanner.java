@@ -20,7 +20,6 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -141,11 +140,7 @@ final class JobPlanner implements Planner {
         for (int number = 1; tasks.size() < missing; number++) {
             if (!usedNumbers.contains(number)) {
                 SlotId id = new SlotId(service.getId(), number);
-                Optional<Task> stopping = Slot.of(state, id).tasks().stream().filter(TaskStates::occupiesNode)
-                        .reduce((older, newer) -> newer);
-                tasks.add((stopping.isPresent()
-                        ? NewTask.gated(ids, id, service.getRevision(), stopping)
-                        : NewTask.firstInSlot(ids, id, service, gate)).build());
+                tasks.add(NewTask.firstInSlot(state, ids, id, service, gate).build());
             }
         }
         return tasks;

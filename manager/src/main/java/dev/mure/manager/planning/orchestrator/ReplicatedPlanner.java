@@ -12,11 +12,8 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
-import dev.mure.v1.Task;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -72,24 +69,10 @@ final class ReplicatedPlanner implements Planner {
         long revision = StageScaling.revisionOfNewSlots(state, service);
         for (int number = 1; missing > 0; number++) {
             if (!usedNumbers.contains(number)) {
-                plan.create(firstTask(state, service, new SlotId(service.getId(), number), revision, gate));
+                SlotId id = new SlotId(service.getId(), number);
+                plan.create(NewTask.firstInSlot(state, ids, id, service, gate).setRevision(revision).build());
                 missing--;
             }
         }
-    }
-
-    /**
-     * A reused slot number may still have a task that is stopping or was lost with its node. The new task is then gated
-     * until that task has terminated.
-     */
-    private Task firstTask(ClusterState state, Service service, SlotId id, long revision, StartGate gate) {
-        Optional<Task> stopping = Slot.of(state, id)
-                .tasks()
-                .stream()
-                .filter(TaskStates::occupiesNode)
-                .reduce((older, newer) -> newer);
-        return stopping.isPresent()
-                ? NewTask.gated(ids, id, revision, stopping).build()
-                : NewTask.firstInSlot(ids, id, service, gate).setRevision(revision).build();
     }
 }

@@ -3,16 +3,14 @@ package dev.mure.manager.planning.orchestrator;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.StartPermit;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.start.StartGate;
-import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -21,32 +19,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Starts a gated task (desired state READY) when its {@link StartGate} is open, its restart delay is over, and every other
- * task of its slot has terminated or is on a node that is down. Unlike in SwarmKit, no timeout starts it, so the
- * orchestrator never causes a slot to run twice.
- *
- * <p>A task that was lost with its node may still be running, and the node may return at any moment. Its successor is
- * therefore started only once it is prepared, and the lost task is shut down in the same step; until then, whichever
- * task can run first wins. A successor that can run only on the lost node waits for that node.
- *
- * <p>If the only remaining task is stopping on the same node, the agent is instructed to start the new task after the
- * old one has terminated, which saves a round trip.
- */
+/** Starts the newest gated task (desired state READY) of each slot when the {@link StartGate} permits it. */
 final class StartPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         StartGate gate = new StartGate(state);
-        MoveFence moves = new MoveFence(state);
         for (Slot slot : slotsToReconcile(state, changed)) {
             slot.tasks()
                     .stream()
                     .filter(task -> isGated(state, task))
                     .reduce((older, newer) -> newer)
-                    .filter(gate::isOpen)
-                    .ifPresent(task -> startIfAllowed(state, moves, slot, task, nowMillis, plan));
+                    .ifPresent(task -> act(task, gate.decide(task, nowMillis), plan));
         }
         return plan.build();
     }
@@ -64,32 +49,14 @@ final class StartPlanner implements Planner {
         return slots.values();
     }
 
-    private static void startIfAllowed(ClusterState state, MoveFence moves, Slot slot, Task task, long nowMillis,
-            Plan.Builder plan) {
-        List<Task> others = slot.otherTasks(task);
-        if (others.stream()
-                .anyMatch(other -> EffectiveTaskState.fillsSlot(state, other) && !isGated(state, other))) {
-            return;
-        }
-        long delayEnd = RestartDelay.endMillis(state, task);
-        if (delayEnd > nowMillis && !moves.wasRestoredSinceFailure(task)) {
-            plan.wakeAt(TimerKey.task(task.getId()), delayEnd);
-            return;
-        }
-        List<Task> lost = others.stream().filter(other -> EffectiveTaskState.isLost(state, other)).toList();
-        if (!lost.isEmpty() && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
-            return;
-        }
-        List<Task> stopping = others.stream().filter(other -> !EffectiveTaskState.isReleased(state, other)).toList();
-        if (stopping.isEmpty()) {
+    private static void act(Task task, StartGate.Decision decision, Plan.Builder plan) {
+        if (decision instanceof StartGate.Decision.Start(StartPermit permit, List<Task> lost)) {
             // Shut down first, so that two tasks never have desired state RUNNING, even if the plan is only partially
             // applied.
-            lost.stream()
-                    .filter(TaskStates::isDesired)
-                    .forEach(other -> plan.setDesiredState(other, TaskState.TASK_STATE_SHUTDOWN));
-            plan.start(task);
-        } else if (stopping.size() == 1 && stopping.getFirst().getNodeId().equals(task.getNodeId())) {
-            plan.startAfterStopOf(task, stopping.getFirst());
+            lost.forEach(other -> plan.setDesiredState(other, TaskState.TASK_STATE_SHUTDOWN));
+            plan.start(permit);
+        } else if (decision instanceof StartGate.Decision.Delay(long endMillis)) {
+            plan.wakeAt(TimerKey.task(task.getId()), endMillis);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
@@ -70,6 +71,11 @@ public final class DisruptionBudget {
     public int remaining() {
         return allowed() - (int) slots.stream().filter(this::countsAsUnavailable).count()
                 - new Members(state, service).leaving().size();
+    }
+
+    /** Returns the first slot that uses the budget; empty if only members that are leaving do. */
+    public Optional<Slot> firstUnavailable() {
+        return slots.stream().filter(this::countsAsUnavailable).findFirst();
     }
 
     /**

@@ -81,7 +81,7 @@ final class RolloutRound {
                 round.nowMillis());
         Set<Integer> updatable = round.transitions().stream()
                 .filter(transition -> !transition.waitsForRegistry() && transition.nodeRefusal().isEmpty()
-                        && swaps.dataWaitReason(transition).isEmpty() && !isFrozenByOtherSlot(transition))
+                        && swaps.dataConflict(transition).isEmpty() && !isFrozenByOtherSlot(transition))
                 .map(SlotTransition::number)
                 .collect(Collectors.toSet());
         round.progress().suspendDeadlines(updatable, round.policy().startDeadline(round.nowMillis()));
@@ -157,7 +157,8 @@ final class RolloutRound {
             int slot = transition.number();
             if (round.progress().find(slot).isPresent()
                     && (transition.isDirty() || round.progress().isInProgress(slot))) {
-                String reason = swaps.dataWaitReason(transition).or(transition::nodeRefusal)
+                String reason = swaps.dataConflict(transition).map(conflict -> conflict.describe(round.state()))
+                        .or(transition::nodeRefusal)
                         .or(() -> transition.successor().map(RolloutRound::errorOrMessage))
                         .orElse(round.progress().rollout().getFailure().getError());
                 return reason.isEmpty() ? "" : "slot " + slot + ": " + reason;

@@ -6,10 +6,10 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.IdSource;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -53,11 +53,7 @@ final class SlotSwaps {
         if (transition.successor().isEmpty()) {
             createTask(transition);
         }
-        for (Task old : transition.oldTasks()) {
-            if (!transition.serving().contains(old)) {
-                plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-            }
-        }
+        StopGate.stopIdleTasks(transition, plan);
     }
 
     /** Takes back the lane of a slot whose old task still serves. A new task stays only if it has not been started. */
@@ -73,8 +69,8 @@ final class SlotSwaps {
     }
 
     /** Returns the reason why the new task could not start on its data. The old task keeps serving meanwhile. */
-    Optional<String> dataWaitReason(SlotTransition transition) {
-        return transition.successor().flatMap(startGate::waitReason);
+    Optional<DataConflict> dataConflict(SlotTransition transition) {
+        return transition.successor().flatMap(task -> startGate.conflictsOf(task).stream().findFirst());
     }
 
     /** Returns the latest state time at which a move may have delayed one of the slots. */
@@ -86,9 +82,8 @@ final class SlotSwaps {
 
     /** Advances the started slots. Their old tasks stop only through the {@link StopGate}. */
     void advance(ShareStages shares, Probation probation) {
-        StopGate gate = new StopGate(round, shares, probation, startGate);
-        long surgesLeft =
-                round.policy().lanes() - round.transitions().stream().filter(SlotTransition::runsAlongside).count();
+        StopGate stops = new StopGate(round, shares, probation, startGate);
+        SurgeGate surges = new SurgeGate(round, startGate);
         for (SlotTransition transition : round.transitions()) {
             if (!round.progress().started(transition.number())) {
                 continue;
@@ -101,17 +96,12 @@ final class SlotSwaps {
             }
             if (transition.successor().isEmpty()) {
                 retryIfDue(transition, slot);
-            } else if (transition.isStartFirst(slot) && slot.getGood()) {
-                if (gate.refusal(transition).isEmpty()) {
-                    transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
-                }
+            } else if (transition.awaitsSurge(slot)) {
+                surge(transition, slot, surges, shares.retainsOldTask(transition.number()));
             } else if (transition.isStartFirst(slot)) {
-                if (surge(transition, slot, round.progress().isAdvancing() && surgesLeft > 0,
-                        shares.retainsOldTask(transition.number()))) {
-                    surgesLeft--;
-                }
+                stops.stopAfterSurge(transition, plan);
             } else if (transition.isDirty()) {
-                swap(transition, slot, gate);
+                swap(transition, slot, stops);
             } else if (round.progress().isInProgress(transition.number())) {
                 slot.clearRetryClockMillis();
             }
@@ -141,33 +131,18 @@ final class SlotSwaps {
 
     /** Performs a stop-first swap if possible. */
     private void swap(SlotTransition transition, SlotProgress.Builder slot, StopGate gate) {
-        // An old task whose node was lost may reappear alongside a new task that has taken over meanwhile.
-        boolean shouldSwap = (slot.getGood() || transition.isReadyToSwap()) && gate.refusal(transition).isEmpty();
-        if (transition.isReadyToSwap()) {
-            wakeAt(gate.reopensAt(transition));
-        }
-        if (shouldSwap && !transition.serving().isEmpty()) {
+        wakeAt(gate.reopensAt(transition));
+        if (gate.stopForSwap(transition, plan) && !transition.serving().isEmpty()) {
             slot.setDeadlineClockMillis(round.policy().slotDeadline(transition, round.nowMillis()));
-        }
-        boolean stopsRunningTask = false;
-        for (Task old : transition.oldTasks()) {
-            if (!TaskStates.isTerminal(old) && (shouldSwap || !transition.serving().contains(old))) {
-                plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-                stopsRunningTask |= TaskStates.isAvailable(old);
-            }
-        }
-        if (stopsRunningTask) {
-            gate.countStop();
         }
     }
 
     /**
-     * Starts the new task of a start-first slot alongside the old one, if possible. Returns true if this call starts it.
+     * Starts the new task of a start-first slot alongside the old one, if possible.
      *
      * @param retainsOldTask true if the old task must keep serving for a share stage
      */
-    private boolean surge(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge,
-            boolean retainsOldTask) {
+    private void surge(SlotTransition transition, SlotProgress.Builder slot, SurgeGate gate, boolean retainsOldTask) {
         Task successor = transition.successor().orElseThrow();
         Optional<String> stopFirst =
                 order.fallbackReason(transition).or(() -> InPlaceUpdates.stopFirstReason(successor));
@@ -177,18 +152,19 @@ final class SlotSwaps {
             if (round.progress().isAdvancing()) {
                 createTask(transition);
             }
-        } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && maySurge
-                && transition.canStartAlongside() && startGate.isOpen(successor)) {
-            if (ClusterCapacity.fitsAlongside(round.state(), successor)) {
-                plan.start(successor);
-                return true;
-            }
-            // An earlier rollout placed the successor to take over the old task's resources, so both cannot run
-            // together.
-            plan.cancel(successor);
-            createTask(transition);
+            return;
         }
-        return false;
+        gate.permit(transition).ifPresent(permit -> {
+            if (ClusterCapacity.fitsAlongside(round.state(), successor)) {
+                plan.start(permit);
+                gate.countSurge();
+            } else {
+                // An earlier rollout placed the successor to take over the old task's resources, so both cannot run
+                // together.
+                plan.cancel(successor);
+                createTask(transition);
+            }
+        });
     }
 
     /**

@@ -327,8 +327,12 @@ final class SlotTransition {
      * stopping, so the new task can start as soon as the old one has terminated.
      */
     boolean isReadyToSwap() {
+        return isPrepared() && hasNoLeftoverTasks();
+    }
+
+    boolean isPrepared() {
         return successor.filter(task -> !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY))
-                .isPresent() && hasNoLeftoverTasks();
+                .isPresent();
     }
 
     /** True if the new task can be started alongside the old one without more than these two tasks being active. */
@@ -337,7 +341,7 @@ final class SlotTransition {
     }
 
     /** True if no task of the slot is stopping or about to be stopped. */
-    private boolean hasNoLeftoverTasks() {
+    boolean hasNoLeftoverTasks() {
         return superfluous.isEmpty() && slot.hasNoStoppingTasks(state);
     }
 
@@ -348,5 +352,10 @@ final class SlotTransition {
     boolean isStartFirst(SlotProgressOrBuilder progress) {
         return dirty && progress.getOrder() == UpdateConfig.Order.START_FIRST
                 && (running || runsAlongside() || successor.flatMap(InPlaceUpdates::stopFirstReason).isPresent());
+    }
+
+    /** True if the slot is updated start-first, and its new task has yet to take over. */
+    boolean awaitsSurge(SlotProgressOrBuilder progress) {
+        return isStartFirst(progress) && !progress.getGood();
     }
 }

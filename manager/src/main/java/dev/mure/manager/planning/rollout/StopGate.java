@@ -1,24 +1,30 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.service.TaskPolicies;
 import dev.mure.manager.planning.start.StartGate;
-import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.Rollout;
-import dev.mure.v1.Service;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.SlotProgress;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides whether an update may stop the old task of a slot whose new task is prepared or, with start-first, healthy.
- * The planner acts on the first rule that says no, and the views print it. An instance serves one step of a rollout.
+ * Stops the old tasks of an update's slots, once the new task is prepared or, with start-first, healthy. The first rule
+ * that refuses keeps an old task, and the views print it. An instance serves one step of a rollout.
  */
 public final class StopGate {
 
     /** The rules that can keep an old task, in the order in which they are asked. */
-    public enum Rule {
+    public enum Rule implements SwapWait {
         /** The slot has no lane, or the rollout is paused. */
         LANE,
+        /** The new task is not prepared. */
+        PREPARATION,
+        /** Another task of the slot is still stopping, so the new task could not start at once. */
+        EXTRA_TASK,
         /** A new task fails its health check after an early pass. */
         HEALTH_CHECK,
         /** The old task serves its share of a stage. */
@@ -61,20 +67,33 @@ public final class StopGate {
         this.firstBatch = FirstBatch.places(round, transition -> !transition.isDirty());
     }
 
-    /** Returns the gate as the planner would see it now. */
-    public static StopGate of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        ActiveSlots active = ActiveSlots.of(state, service, nowMillis);
-        RoundContext round = RoundContext.of(state, service, rollout, active,
-                SlotTransition.allOf(state, service, active.slots()), nowMillis);
-        return new StopGate(round, new ShareStages(round), round.timing().probation(), new StartGate(state));
+    /** Stops the old tasks that do not serve, which no rule protects. */
+    static void stopIdleTasks(SlotTransition transition, Plan.Builder plan) {
+        transition.oldTasks().stream().filter(old -> !transition.serving().contains(old))
+                .forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
     }
 
-    /** Returns the first rule that keeps the old task of the slot with this number; empty if none does. */
-    public Optional<Rule> refusal(int slot) {
-        return round.transitions().stream().filter(transition -> transition.number() == slot).findFirst()
-                .flatMap(this::refusal);
+    /** Stops the old tasks of a start-first slot whose new task has taken over, unless a rule refuses. */
+    void stopAfterSurge(SlotTransition transition, Plan.Builder plan) {
+        if (refusal(transition).isEmpty()) {
+            transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
+        }
     }
 
+    /** Stops the old tasks of a stop-first slot. Returns false if a rule refuses, and then stops only the idle ones. */
+    boolean stopForSwap(SlotTransition transition, Plan.Builder plan) {
+        boolean allowed = refusal(transition).isEmpty();
+        List<Task> stopped = transition.oldTasks().stream()
+                .filter(old -> !TaskStates.isTerminal(old) && (allowed || !transition.serving().contains(old)))
+                .toList();
+        stopped.forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
+        if (stopped.stream().anyMatch(TaskStates::isAvailable)) {
+            stops++;
+        }
+        return allowed;
+    }
+
+    /** Returns the first rule that keeps the slot's old task; empty if none does. */
     Optional<Rule> refusal(SlotTransition transition) {
         return round.progress().find(transition.number()).filter(_ -> round.progress().started(transition.number()))
                 .map(slot -> Stream.of(Rule.values()).filter(rule -> refuses(rule, transition, slot)).findFirst())
@@ -82,15 +101,17 @@ public final class StopGate {
     }
 
     private boolean refuses(Rule rule, SlotTransition transition, SlotProgress.Builder slot) {
-        // Once the new task has taken over, the stop costs nothing.
+        // Once the new task has taken over, the stop costs nothing. A lost old task may reappear beside it.
         boolean disrupts = !slot.getGood();
         boolean startFirst = transition.isStartFirst(slot);
         return switch (rule) {
             case LANE -> disrupts && !round.progress().isAdvancing();
+            case PREPARATION -> disrupts && !transition.isPrepared();
+            case EXTRA_TASK -> disrupts && !transition.hasNoLeftoverTasks();
             case HEALTH_CHECK -> (disrupts || startFirst) && round.timing().isFrozen();
             case SHARE_STAGE -> startFirst && shares.retainsOldTask(transition.number());
             case PROBATION -> disrupts && probation.forbidsSwaps();
-            case DATA -> disrupts && transition.successor().flatMap(startGate::waitReason).isPresent();
+            case DATA -> disrupts && !transition.successor().map(startGate::conflictsOf).orElse(List.of()).isEmpty();
             case PRIMARY -> (disrupts || startFirst) && primaries.holds(transition);
             case FIRST_BATCH -> disrupts && transition.isRunning() && stops >= firstBatch.free();
             case BUDGET -> disrupts && transition.isRunning() && stops >= budgetLeft;
@@ -103,14 +124,10 @@ public final class StopGate {
                 && transition.serving().stream().anyMatch(old -> RoleQueries.isUnanswered(round.state(), old, slot));
     }
 
-    /** Counts a stop that takes a slot out of service. */
-    void countStop() {
-        stops++;
-    }
-
     /** Returns the time at which a limit on stops may relent without any change of the state, or {@link SlotTimeline#UNKNOWN}. */
     long reopensAt(SlotTransition transition) {
-        boolean limited = transition.isRunning() && stops >= Math.min(firstBatch.free(), budgetLeft);
+        boolean limited = transition.isReadyToSwap() && transition.isRunning()
+                && stops >= Math.min(firstBatch.free(), budgetLeft);
         return limited
                 ? Math.min(firstBatch.nextFreeAt(), budget.growsAtMillis().orElse(SlotTimeline.UNKNOWN))
                 : SlotTimeline.UNKNOWN;

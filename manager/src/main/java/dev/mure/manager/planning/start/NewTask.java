@@ -1,7 +1,10 @@
 package dev.mure.manager.planning.start;
 
+import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -37,22 +40,25 @@ public final class NewTask {
         return task.hasRestart() ? replacement.setRestart(task.getRestart()) : replacement;
     }
 
-    /** Builds the first task of a new slot, which starts immediately if the gate is open. */
-    public static Task.Builder firstInSlot(IdSource ids, SlotId slot, Service service, StartGate gate) {
-        return gate.isOpenForNewSlot(service)
-                ? running(ids, slot, service.getRevision())
-                : gated(ids, slot, service.getRevision(), Optional.empty());
+    /**
+     * Builds the first task of a new slot, which starts immediately if the gate allows that. A reused slot number may
+     * still have a task that is stopping or was lost with its node, which the new task then waits for.
+     */
+    public static Task.Builder firstInSlot(ClusterState state, IdSource ids, SlotId slot, Service service,
+            StartGate gate) {
+        Optional<Task> stopping =
+                Slot.of(state, slot).tasks().stream().filter(TaskStates::occupiesNode).reduce((older, newer) -> newer);
+        return stopping.isEmpty() && gate.allowsNewSlot(service)
+                ? pendingTask(ids, slot, service.getRevision(), TaskState.TASK_STATE_RUNNING)
+                : gated(ids, slot, service.getRevision(), stopping);
     }
 
-    /** Builds a successor that starts while the old task runs. The caller must have asked the {@link StartGate}. */
-    public static Task.Builder alongside(IdSource ids, Task old, long revision) {
-        return gated(ids, new SlotId(old.getServiceId(), old.getSlot()), revision, Optional.of(old))
-                .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING));
-    }
-
-    /** Builds a task that starts immediately. The caller must have asked the {@link StartGate}. */
-    public static Task.Builder running(IdSource ids, SlotId slot, long revision) {
-        return pendingTask(ids, slot, revision, TaskState.TASK_STATE_RUNNING);
+    /** Builds the successor of an evicted task. It starts first if that is wanted and the gate allows it. */
+    public static Task.Builder successor(IdSource ids, Task old, long revision, boolean startFirst, StartGate gate) {
+        Task.Builder task = gated(ids, new SlotId(old.getServiceId(), old.getSlot()), revision, Optional.of(old));
+        return startFirst && gate.allowsOverlap(old)
+                ? task.setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))
+                : task;
     }
 
     private static Task.Builder pendingTask(IdSource ids, SlotId slot, long revision, TaskState desired) {

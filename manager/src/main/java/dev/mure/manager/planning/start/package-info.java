@@ -1,4 +1,4 @@
-/** Builds new tasks, and decides whether their data lets them start. Pure. */
+/** Builds new tasks, and decides whether they may start. Pure. */
 @NullMarked
 package dev.mure.manager.planning.start;
 

@@ -84,8 +84,8 @@ class PrimaryOrderTest {
     void anOldTaskStopsOnlyOnceItsRoleWasCheckedAgain() {
         web.update("v2").observe(2, TaskState.TASK_STATE_READY).advance(3_000);
         assertThat(web.slot(2)).isEqualTo("v1 running/running, v2 ready/ready");
-        assertThat(StopGate.of(web.state(), web.service(), web.rollout(), web.now()).refusal(2))
-                .contains(StopGate.Rule.ROLE_QUERY);
+        assertThat(SwapWait.bySlot(web.state(), web.service(), web.rollout(), web.now()))
+                .containsEntry(2, StopGate.Rule.ROLE_QUERY);
 
         // The old primary has not stepped down yet.
         long query = RoleQueries.of(web.state(), web.oldest(2));
@@ -121,8 +121,8 @@ class PrimaryOrderTest {
         setRole(1, true);
 
         assertThat(stopsOf(1)).containsExactly(2, 3);
-        assertThat(StopGate.of(web.state(), web.service(), web.rollout(), web.now()).refusal(1))
-                .contains(StopGate.Rule.PRIMARY);
+        assertThat(SwapWait.bySlot(web.state(), web.service(), web.rollout(), web.now()))
+                .containsEntry(1, StopGate.Rule.PRIMARY);
     }
 
     @Test

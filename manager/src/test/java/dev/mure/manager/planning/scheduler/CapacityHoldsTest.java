@@ -14,7 +14,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
-import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.SampleTasks;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ErrorReason;
@@ -231,7 +231,8 @@ class CapacityHoldsTest {
     }
 
     private static Mutation.Builder firstTask(String service) {
-        return Mutation.newBuilder().setCreateTask(NewTask.running(() -> service + ".1", new SlotId(service, 1), 1));
+        return Mutation.newBuilder()
+                .setCreateTask(SampleTasks.running(() -> service + ".1", new SlotId(service, 1), 1));
     }
 
     /** Three replicas of web fit on a node. */

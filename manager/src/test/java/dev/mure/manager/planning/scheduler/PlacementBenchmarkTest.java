@@ -6,6 +6,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.SampleTasks;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
@@ -147,7 +148,7 @@ class PlacementBenchmarkTest {
 
     private static Mutation task(String service, int slot) {
         return Mutation.newBuilder()
-                .setCreateTask(NewTask.running(() -> service + slot, new SlotId(service, slot), 1))
+                .setCreateTask(SampleTasks.running(() -> service + slot, new SlotId(service, slot), 1))
                 .build();
     }
 

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.SampleTasks;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
@@ -233,7 +234,7 @@ final class PlacementScenario {
     }
 
     private Task.Builder runningTask(String service, int slot) {
-        return NewTask.running(() -> nextId(service, slot), new SlotId(service, slot), revision(service));
+        return SampleTasks.running(() -> nextId(service, slot), new SlotId(service, slot), revision(service));
     }
 
     private String nextId(String service, int slot) {

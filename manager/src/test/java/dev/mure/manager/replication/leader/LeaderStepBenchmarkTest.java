@@ -3,7 +3,7 @@ package dev.mure.manager.replication.leader;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.start.SampleTasks;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.state.store.Applier;
@@ -50,7 +50,7 @@ class LeaderStepBenchmarkTest {
         List<Mutation> setup = new ArrayList<>(nodes(Node.Availability.PAUSE));
         setup.addAll(service(TASKS));
         IntStream.rangeClosed(1, TASKS).forEach(slot -> setup.add(Mutation.newBuilder()
-                .setCreateTask(NewTask.running(() -> "task" + slot, new SlotId("web", slot), 1)).build()));
+                .setCreateTask(SampleTasks.running(() -> "task" + slot, new SlotId("web", slot), 1)).build()));
         print("nodes for tasks that wait", setup, nodes(Node.Availability.ACTIVE));
     }
 

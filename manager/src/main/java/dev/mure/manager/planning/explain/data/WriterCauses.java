@@ -10,7 +10,6 @@ import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
 import dev.mure.manager.planning.storage.location.WriterFence;
 import dev.mure.manager.planning.storage.location.WriterFence.Writer;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
@@ -29,21 +28,22 @@ public record WriterCauses(ClusterState state) {
     private static final Advice AWAIT_STOP =
             new Advice("wait: the old task is killed when its stop grace period has ended", "");
 
-    /** Returns the cause if a slot waits for an earlier writer, or will once it has a replacement. */
-    public Optional<Cause> of(Slot slot) {
-        WriterFence fence = new WriterFence(state);
-        Task newest = slot.desiredTasks().getLast();
+    /** Returns the cause if the task is lost, and any replacement will have to wait for it. */
+    public Optional<Cause> ofLost(Task task) {
         // No other node can take over the slot of a global service.
-        Optional<Writer> writer = fence.asLostWriter(newest).filter(_ -> newest.getOnlyNodeId().isEmpty())
-                .or(() -> Optional.of(newest).filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY)
-                        .flatMap(fence::writerBefore));
-        return writer.map(found -> EffectiveTaskState.isLost(state, found.task())
-                ? lost(found).setKey(ProblemKeys.lostWriter(newest.getServiceId())).setUrgencyIf(
-                        own -> own.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task)),
-                        Urgency.URGENCY_WAITS)
-                : new Cause(ProblemKind.DATA_IN_USE, Urgency.URGENCY_NOTE,
-                        "waits for its data: " + fence.describe(found), () -> AWAIT_STOP)
-                        .setSince(newest.getMeta().getCreatedAt()));
+        return new WriterFence(state).asLostWriter(task).filter(_ -> task.getOnlyNodeId().isEmpty())
+                .map(writer -> waitingFor(writer, task));
+    }
+
+    /** The slot of a task waits for an earlier writer. */
+    public Cause waitingFor(Writer writer, Task task) {
+        if (!EffectiveTaskState.isLost(state, writer.task())) {
+            return new Cause(ProblemKind.DATA_IN_USE, Urgency.URGENCY_NOTE, writer.describeWait(state),
+                    () -> AWAIT_STOP).setSince(task.getMeta().getCreatedAt());
+        }
+        return lost(writer).setKey(ProblemKeys.lostWriter(task.getServiceId())).setUrgencyIf(
+                slot -> slot.desiredTasks().stream().anyMatch(other -> EffectiveTaskState.isRunning(state, other)),
+                Urgency.URGENCY_WAITS);
     }
 
     /** Returns the cause if a task gets no node because another replica has its data. */
@@ -79,8 +79,7 @@ public record WriterCauses(ClusterState state) {
     private Cause lost(Writer writer) {
         Node node = state.node(writer.task().getNodeId()).orElseThrow();
         String removal = "mure node rm " + ShellQuoting.quote(NodeReference.of(state, node));
-        return new Cause(ProblemKind.WRITER_LOST, Urgency.URGENCY_BROKEN,
-                "waits for its data: " + new WriterFence(state).describe(writer),
+        return new Cause(ProblemKind.WRITER_LOST, Urgency.URGENCY_BROKEN, writer.describeWait(state),
                 () -> new Advice(
                         "bring " + node.getName() + " back, or make sure that it is switched off and remove it",
                         removal))

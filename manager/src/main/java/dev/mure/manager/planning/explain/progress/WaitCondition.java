@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain.progress;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
+import dev.mure.v1.RolloutWait.Rule;
 
 /**
  * A condition that a rollout waits for.
@@ -10,8 +11,13 @@ import dev.mure.v1.RolloutWait.Gate;
  * @param description a description without a countdown
  * @param untilMillis the state time at which the wait ends at the latest; 0 if unknown
  * @param suffix the text after the countdown
+ * @param rule the rule that keeps the slot's old task, if one does
  */
-public record WaitCondition(Gate gate, String description, long untilMillis, String suffix) {
+public record WaitCondition(Gate gate, String description, long untilMillis, String suffix, Rule rule) {
+
+    WaitCondition(Gate gate, String description, long untilMillis, String suffix) {
+        this(gate, description, untilMillis, suffix, Rule.RULE_UNSPECIFIED);
+    }
 
     WaitCondition(Gate gate, String description) {
         this(gate, description, 0);
@@ -22,12 +28,12 @@ public record WaitCondition(Gate gate, String description, long untilMillis, Str
     }
 
     WaitCondition withSuffix(String text) {
-        return new WaitCondition(gate, description, untilMillis, text);
+        return new WaitCondition(gate, description, untilMillis, text, rule);
     }
 
     /** Returns a copy that is prefixed with a slot's name. */
     WaitCondition forSlot(String slot) {
-        return new WaitCondition(gate, slot + ' ' + description, untilMillis, suffix);
+        return new WaitCondition(gate, slot + ' ' + description, untilMillis, suffix, rule);
     }
 
     /** Returns, for example, {@code delay: 4s left until the next slot}. */
@@ -39,6 +45,6 @@ public record WaitCondition(Gate gate, String description, long untilMillis, Str
 
     public RolloutWait.Builder toProto() {
         return RolloutWait.newBuilder().setGate(gate).setWords(description).setUntilClockMillis(untilMillis)
-                .setSuffix(suffix);
+                .setSuffix(suffix).setRule(rule);
     }
 }

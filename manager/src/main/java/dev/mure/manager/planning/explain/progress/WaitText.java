@@ -5,6 +5,11 @@ import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.rollout.StopGate;
 import dev.mure.manager.planning.rollout.StopWaits;
+import dev.mure.manager.planning.rollout.SurgeGate;
+import dev.mure.manager.planning.rollout.SwapWait;
+import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.start.StartGate.Decision;
+import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
@@ -16,6 +21,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.HealthChecks;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutWait.Gate;
+import dev.mure.v1.RolloutWait.Rule;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -40,13 +46,15 @@ final class WaitText {
     private final long nowMillis;
     private final TaskProblem taskProblems;
     private final DelayedStops delays;
-    private final Map<String, Optional<StopGate>> gateByService = new HashMap<>();
+    private final StartGate startGate;
+    private final Map<String, Map<Integer, SwapWait>> swapWaitsByService = new HashMap<>();
 
     WaitText(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.taskProblems = new TaskProblem(state);
         this.delays = new DelayedStops(state);
+        this.startGate = new StartGate(state);
     }
 
     /**
@@ -90,11 +98,10 @@ final class WaitText {
                     .orElse(new WaitCondition(Gate.NODE, "waits for a node" + reason));
             case PREPARING -> new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
             case STOPPING -> stopping(slot).orElseThrow();
-            case PREPARED -> prepared(slot, task, onNode);
+            case PREPARED -> crashLoop(slot).orElseGet(() -> prepared(task, "is prepared" + onNode + ", "));
             case STARTING -> starting(task, onNode);
             case FAILING_CHECK -> failingCheck(slot).orElseThrow();
-            case FROZEN -> new WaitCondition(Gate.HEALTH_CHECK,
-                    "runs" + onNode + ", and " + describe(StopGate.Rule.HEALTH_CHECK));
+            case FROZEN -> held(Gate.HEALTH_CHECK, "runs" + onNode + ", and ", StopGate.Rule.HEALTH_CHECK);
             case MIN_HEALTHY -> running(slot, onNode, "min-healthy");
             case FIRST_BATCH -> running(slot, onNode, FIRST_BATCH);
             case PROBATION -> running(slot, onNode, PROBATION);
@@ -103,12 +110,62 @@ final class WaitText {
         };
     }
 
-    private WaitCondition prepared(SlotView slot, Task task, String onNode) {
-        return crashLoop(slot)
-                .or(() -> taskProblems.dataWaitReason(task)
-                        .or(() -> oldTaskWait(slot.slot(), task))
-                        .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other)))
-                .orElseGet(() -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start"));
+    private WaitCondition prepared(Task task, String prefix) {
+        if (task.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
+            return startsAfter(prefix, state.task(task.getDesired().getStartAfterStopOf()));
+        }
+        return switch (startGate.decide(task, nowMillis)) {
+            case Decision.Start start -> startsAfter(prefix, start.permit().afterStopOf());
+            case Decision.OldTaskStops(Task old) -> startsAfter(prefix, Optional.of(old));
+            case Decision.OldTaskStays(Task old) -> swapWait(task).map(wait -> held(Gate.OLD_TASK, prefix, wait))
+                    .orElseGet(() -> new WaitCondition(Gate.OLD_TASK,
+                            prefix + "waits until the old task on " + nodeName(old.getNodeId()) + " may be stopped"));
+            case Decision.Data(DataConflict conflict) ->
+                    new WaitCondition(Gate.OLD_TASK, prefix + conflict.describeWait(state), 0, "", Rule.RULE_DATA);
+            case Decision.Cutover _ -> new WaitCondition(Gate.OLD_TASK, prefix + TaskProblem.AWAITS_CUTOVER);
+            case Decision.Delay(long endMillis) -> new WaitCondition(Gate.RETRY, prefix + "restart-delay", endMillis);
+            case Decision.Unprepared _ -> throw new IllegalStateException("the task is prepared");
+        };
+    }
+
+    private WaitCondition startsAfter(String prefix, Optional<Task> old) {
+        if (old.isEmpty() || EffectiveTaskState.isReleased(state, old.get())) {
+            return new WaitCondition(Gate.START, prefix + "about to start");
+        }
+        String stopDelayReason = DeferredStops.delayReason(state, old.get());
+        return new WaitCondition(Gate.OLD_TASK, prefix + "waits for the shutdown of the old task on "
+                + nodeName(old.get().getNodeId()) + (stopDelayReason.isEmpty() ? "" : ", which " + stopDelayReason));
+    }
+
+    private Optional<SwapWait> swapWait(Task task) {
+        return Optional.ofNullable(swapWaitsByService.computeIfAbsent(task.getServiceId(), id -> state.rollout(id)
+                .map(rollout -> SwapWait.bySlot(state, state.service(id).orElseThrow(), rollout, nowMillis))
+                .orElse(Map.of())).get(task.getSlot()));
+    }
+
+    private static WaitCondition held(Gate gate, String prefix, SwapWait wait) {
+        record Text(Rule rule, String words) {}
+        String keeps = "keeps its old task ";
+        Text text = switch (wait) {
+            case StopGate.Rule.LANE, SurgeGate.Rule.PAUSE ->
+                    new Text(Rule.RULE_PAUSE, keeps + "until the rollout continues");
+            case StopGate.Rule.PREPARATION -> new Text(Rule.RULE_UNSPECIFIED, keeps + "until the new one is prepared");
+            case StopGate.Rule.EXTRA_TASK, SurgeGate.Rule.EXTRA_TASK ->
+                    new Text(Rule.RULE_EXTRA_TASK, "starts when an earlier task of its slot has stopped");
+            case StopGate.Rule.HEALTH_CHECK ->
+                    new Text(Rule.RULE_HEALTH_CHECK, keeps + "while another new task fails its health check");
+            case StopGate.Rule.SHARE_STAGE -> new Text(Rule.RULE_SHARE_STAGE, keeps + "for its share of the requests");
+            case StopGate.Rule.PROBATION -> new Text(Rule.RULE_PROBATION, keeps + "while " + PROBATION);
+            case StopGate.Rule.DATA -> new Text(Rule.RULE_DATA, keeps + "until its data is free");
+            case StopGate.Rule.PRIMARY ->
+                    new Text(Rule.RULE_PRIMARY, keeps + "until the other slots are done, because it is the primary");
+            case StopGate.Rule.FIRST_BATCH -> new Text(Rule.RULE_FIRST_BATCH, keeps + "while " + FIRST_BATCH);
+            case StopGate.Rule.BUDGET -> new Text(Rule.RULE_BUDGET, keeps + "while too many slots are out of service");
+            case StopGate.Rule.ROLE_QUERY ->
+                    new Text(Rule.RULE_ROLE_QUERY, keeps + "until its primary-cmd has run once more");
+            case SurgeGate.Rule.LIMIT -> new Text(Rule.RULE_SURGE_LIMIT, "starts when fewer slots run two tasks");
+        };
+        return new WaitCondition(gate, prefix + text.words(), 0, "", text.rule());
     }
 
     private WaitCondition starting(Task task, String onNode) {
@@ -155,46 +212,6 @@ final class WaitText {
         return Optional.empty();
     }
 
-    private Optional<String> oldTaskWait(Slot slot, Task task) {
-        boolean desiredRunning = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
-        Optional<Task> other = slot.otherTasks(task)
-                .stream()
-                .filter(candidate -> !EffectiveTaskState.isReleased(state, candidate))
-                .findFirst();
-        boolean startsAlongside = desiredRunning && task.getDesired().getStartAfterStopOf().isEmpty();
-        if (other.isEmpty() || startsAlongside) {
-            return Optional.empty();
-        }
-        String onNode = nodeName(other.get().getNodeId());
-        if (TaskStates.isDesired(other.get())) {
-            return Optional.of(refusal(slot).map(WaitText::describe)
-                    .orElse("waits until the old task on " + onNode + " may be stopped"));
-        }
-        String stopDelayReason = DeferredStops.delayReason(state, other.get());
-        return Optional.of("waits for the shutdown of the old task on " + onNode
-                + (stopDelayReason.isEmpty() ? "" : ", which " + stopDelayReason));
-    }
-
-    private Optional<StopGate.Rule> refusal(Slot slot) {
-        return gateByService.computeIfAbsent(slot.id().serviceId(), id -> state.rollout(id)
-                .map(rollout -> StopGate.of(state, state.service(id).orElseThrow(), rollout, nowMillis)))
-                .flatMap(gate -> gate.refusal(slot.number()));
-    }
-
-    private static String describe(StopGate.Rule rule) {
-        return "keeps its old task " + switch (rule) {
-            case LANE -> "until the rollout continues";
-            case HEALTH_CHECK -> "while another new task fails its health check";
-            case SHARE_STAGE -> "for its share of the requests";
-            case PROBATION -> "while " + PROBATION;
-            case DATA -> "until its data is free";
-            case PRIMARY -> "until the other slots are done, because it is the primary";
-            case ROLE_QUERY -> "until its primary-cmd has run once more";
-            case FIRST_BATCH -> "while " + FIRST_BATCH;
-            case BUDGET -> "while too many slots are out of service";
-        };
-    }
-
     private Optional<WaitCondition> retry(SlotView slot) {
         return slot.progress().filter(progress -> progress.getRetryClockMillis() > nowMillis)
                 .map(progress -> new WaitCondition(Gate.RETRY,
@@ -239,7 +256,8 @@ final class WaitText {
         // The deadline does not run while a prepared task waits for its turn.
         return wait.untilMillis() == 0 && wait.gate() != Gate.OLD_TASK && deadline > 0
                 && (overdue || deadline - nowMillis <= DEADLINE_WARNING_MILLIS)
-                        ? new WaitCondition(wait.gate(), wait.description(), deadline, " until start-deadline")
+                        ? new WaitCondition(wait.gate(), wait.description(), deadline, " until start-deadline",
+                                wait.rule())
                         : wait;
     }
 

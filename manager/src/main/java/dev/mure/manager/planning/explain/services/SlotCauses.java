@@ -10,8 +10,11 @@ import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.explain.network.RefusedDomains;
+import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.WriterFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.events.TaskFailures;
@@ -24,6 +27,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.Urgency;
+import dev.mure.v1.VolumeMove;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,8 +43,7 @@ public final class SlotCauses {
     private final ClusterState state;
     private final long nowMillis;
     private final DataCauses data;
-    private final RemovalFence fence;
-    private final MoveFence moves;
+    private final StartGate gate;
     private final TaskProblem taskProblems;
     private final PlacementCauses placements;
     private final FailureCauses failures;
@@ -49,8 +52,7 @@ public final class SlotCauses {
         this.data = data;
         this.state = state;
         this.nowMillis = nowMillis;
-        this.fence = new RemovalFence(state);
-        this.moves = new MoveFence(state);
+        this.gate = new StartGate(state);
         this.taskProblems = new TaskProblem(state);
         this.placements = new PlacementCauses(state, nowMillis);
         this.failures = new FailureCauses(state, nowMillis, taskProblems);
@@ -64,18 +66,26 @@ public final class SlotCauses {
                     .map(failures::notRestarted);
         }
         Task newest = desired.getLast();
-        Optional<Cause> moving = moves.awaitedBy(newest).map(new MoveCauses(state)::moving);
-        if (moving.isPresent()) {
-            return moving;
-        }
-        Optional<Cause> earlierWriter = new WriterCauses(state).of(slot);
-        if (earlierWriter.isPresent()) {
-            return earlierWriter;
-        }
-        // A gated successor may have no problem of its own while its predecessor has one.
-        return of(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                ? Optional.empty()
-                : of(desired.getFirst()));
+        return gate.conflictsOf(newest).reversed().stream().findFirst()
+                .flatMap(conflict -> waitingFor(conflict, newest))
+                .or(() -> new WriterCauses(state).ofLost(newest))
+                .or(() -> of(newest))
+                // A gated successor may have no problem of its own while its predecessor has one.
+                .or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                        ? Optional.empty()
+                        : of(desired.getFirst()));
+    }
+
+    private Optional<Cause> waitingFor(DataConflict conflict, Task task) {
+        return switch (conflict) {
+            case MoveFence.Moving(VolumeMove move) -> Optional.of(new MoveCauses(state).moving(move));
+            case WriterFence.Writer writer -> Optional.of(new WriterCauses(state).waitingFor(writer, task));
+            // This wait is only a note, which must not hide a problem.
+            case RemovalFence.Blocker blocker ->
+                    EffectiveTaskState.isLost(state, task) || EffectiveTaskState.isWaitingForRegistry(task)
+                            ? Optional.empty()
+                            : Optional.of(dataInUse(task, blocker));
+        };
     }
 
     /** Returns the problem of a task whose desired state is READY or RUNNING. */
@@ -88,10 +98,6 @@ public final class SlotCauses {
         }
         if (EffectiveTaskState.isWaitingForRegistry(task)) {
             return Optional.of(failures.failed(task, 0));
-        }
-        Optional<Cause> fenced = fence.blockerOf(task).map(blocker -> dataInUse(task, blocker.task()));
-        if (fenced.isPresent()) {
-            return fenced;
         }
         Optional<Task> predecessor = failedPredecessor(state, task);
         if (TaskStates.isRunning(task)) {
@@ -187,14 +193,13 @@ public final class SlotCauses {
     }
 
     /** A task waits on its node until a task of a removed service has stopped using the same data. */
-    private Cause dataInUse(Task task, Task blocker) {
-        Advice advice = state.service(blocker.getServiceId())
+    private Cause dataInUse(Task task, RemovalFence.Blocker blocker) {
+        Advice advice = state.service(blocker.task().getServiceId())
                 .filter(run -> run.hasOneOff() && !run.getRemoved())
                 .map(run -> new Advice("wait until the command exits, or stop it", "mure service rm " + run.getName()))
                 .orElse(PlacementAdvice.AWAIT_REMOVAL);
-        String summary = taskProblems.dataWaitReason(task).orElseThrow();
-        return new Cause(ProblemKind.DATA_IN_USE, Urgency.URGENCY_NOTE, summary, () -> advice)
-                .addDetails(() -> List.of(taskProblems.describeRemaining(blocker)))
+        return new Cause(ProblemKind.DATA_IN_USE, Urgency.URGENCY_NOTE, blocker.describeWait(state), () -> advice)
+                .addDetails(() -> List.of(taskProblems.describeRemaining(blocker.task())))
                 .setSince(task.getMeta().getCreatedAt());
     }
 

@@ -5,14 +5,16 @@ import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.network.RefusedDomains;
 import dev.mure.manager.planning.node.NodeGrace;
-import dev.mure.manager.planning.rollout.DisruptionBudget;
+import dev.mure.manager.planning.orchestrator.EvictionGate;
+import dev.mure.manager.planning.orchestrator.EvictionGate.Decision;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.storage.location.BindLocator;
+import dev.mure.manager.planning.storage.location.DataConflict;
+import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -35,6 +37,7 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeMove;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +46,8 @@ import java.util.Set;
 
 /** Explains in one line why a slot does not run, where the error of its representative task is not enough. */
 public final class TaskProblem {
+
+    public static final String AWAITS_CUTOVER = "starts when 'mure import' has stopped the task of Docker Swarm";
 
     /** With a task history limit of 1, the predecessor is pruned at once. Only the last few failures are recorded. */
     static final String PREDECESSOR_PRUNED = "its exit reason is no longer known: the task history limit is 1";
@@ -63,7 +68,8 @@ public final class TaskProblem {
             return TaskStates.isKeptUnhealthy(task) ? HealthCheckCauses.KEPT : HealthCheckCauses.FAILS_CHECK;
         }
         if (task.getRestartRequested() && EffectiveTaskState.fillsSlot(state, task)) {
-            return "waits to be restarted" + restartBlocker(task).map(reason -> ": " + reason).orElse("");
+            String reason = restartBlocker(task);
+            return "waits to be restarted" + (reason.isEmpty() ? "" : ": " + reason);
         }
         if (TaskStates.isDesired(task)) {
             return EffectiveTaskState.isLost(state, task)
@@ -82,19 +88,23 @@ public final class TaskProblem {
                 : reason;
     }
 
-    /** Returns the trouble of the task's replacement, or else the limit that keeps the task from stopping. */
-    private Optional<String> restartBlocker(Task task) {
-        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Task> successor = slot.desiredTasks().stream()
-                .filter(other -> other.getPredecessorId().equals(task.getId())).findFirst();
-        if (successor.filter(next -> next.getStatus().getState() == TaskState.TASK_STATE_READY).isEmpty()) {
-            return successor.or(() -> slot.lastFailedSuccessor(task)).map(next -> next.getStatus().getError())
-                    .filter(error -> !error.isEmpty());
-        }
-        return state.service(task.getServiceId()).flatMap(service -> new DisruptionBudget(state, service,
-                Slot.existingOf(state, service.getId()), state.clockMillis()).remaining() > 0
-                        ? successor.flatMap(gate::waitReason)
-                        : Optional.of("too many slots are out of service"));
+    /** Describes what keeps a task from being restarted; empty if that merely takes time. */
+    private String restartBlocker(Task task) {
+        Service service = state.service(task.getServiceId()).orElseThrow();
+        return switch (EvictionGate.of(state, service, state.clockMillis()).decisionFor(task)) {
+            case Decision.AwaitsSuccessor(Task successor) -> successor.getStatus().getError();
+            case Decision.Retry retry -> retry.failed().getStatus().getError();
+            case Decision.DataInUse(DataConflict conflict) -> conflict.describe(state);
+            case Decision.LeavesWithData(VolumeMove move) -> VolumeMoves.describe(state, move);
+            case Decision.NoBudget _ -> "too many slots are out of service";
+            case Decision.LeftToRollout _ -> "the update in progress replaces it";
+            case Decision.ExtraTask _ -> "another task of its slot has to stop first";
+            case Decision.Queued _ -> "";
+            case Decision.Replace _ -> "";
+            case Decision.Stop _ -> "";
+            case Decision.RunningJob _ -> "";
+            case Decision.StopsLast _ -> "";
+        };
     }
 
     private String graceSuffix(Task task) {
@@ -160,24 +170,21 @@ public final class TaskProblem {
 
     /** Describes what holds the task back or, while the task waits for its restart, how its predecessor terminated. */
     private String waitReason(Task task) {
-        if (task.getStatus().getState() == TaskState.TASK_STATE_READY && ImportPhases.awaitsCutover(state, task)) {
-            return "starts when 'mure import' has stopped the task of Docker Swarm";
+        if (task.getDesired().getState() != TaskState.TASK_STATE_READY || !task.getStatus().getError().isEmpty()) {
+            return "";
         }
-        Optional<String> fenced = dataWaitReason(task);
-        if (fenced.isPresent() && task.getStatus().getError().isEmpty()) {
-            return fenced.get();
+        StartGate.Decision decision = gate.decide(task, state.clockMillis());
+        if (decision instanceof StartGate.Decision.Data(DataConflict conflict)) {
+            return conflict.describeWait(state);
         }
-        boolean awaitsRestart = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
-        return awaitsRestart && task.getStatus().getError().isEmpty()
+        if (decision instanceof StartGate.Decision.Cutover
+                && task.getStatus().getState() == TaskState.TASK_STATE_READY) {
+            return AWAITS_CUTOVER;
+        }
+        // The other waits are part of every replacement.
+        return task.hasRestart()
                 ? TaskFailures.predecessorOf(state, task).map(TaskProblem::describeExit).orElse(PREDECESSOR_PRUNED)
                 : "";
-    }
-
-    /** Returns, for example, {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
-    public Optional<String> dataWaitReason(Task task) {
-        return Optional.of(task).filter(gated -> gated.getDesired().getState() == TaskState.TASK_STATE_READY)
-                .flatMap(gate::waitReason)
-                .map(reason -> "waits for its data: " + reason);
     }
 
     /**

@@ -18,6 +18,15 @@ import java.util.stream.Stream;
  */
 public final class MoveFence {
 
+    /** A move or restore that a task waits for. */
+    public record Moving(VolumeMove move) implements DataConflict {
+
+        @Override
+        public String describe(ClusterState state) {
+            return VolumeMoves.describe(state, move);
+        }
+    }
+
     private final ClusterState state;
     /** Newest first, so that a move precedes the stuck one that it replaces. */
     private final List<VolumeMove> moves;

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.storage.location;
 
-import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
@@ -27,7 +26,20 @@ import java.util.Optional;
 public final class RemovalFence {
 
     /** A task of a removed service or a one-off task that has not terminated, and the data that it uses. */
-    public record Blocker(Task task, DataClaim data) {}
+    public record Blocker(Task task, DataClaim data) implements DataConflict {
+
+        /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
+        @Override
+        public String describe(ClusterState state) {
+            Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
+            if (service.hasOneOff()) {
+                return service.getName() + ", started by 'mure run', uses " + data.describe();
+            }
+            return service.getName() + '.' + task.getSlot()
+                    + (service.getRemoved() ? " of a removed service is still stopping on " : " uses ")
+                    + data.describe();
+        }
+    }
 
     private final ClusterState state;
     private final Map<String, List<Blocker>> blockersByNode = new HashMap<>();
@@ -37,14 +49,6 @@ public final class RemovalFence {
         this.state = state;
     }
 
-    /**
-     * True if a prepared task must not be started yet. A task without a node is held until it has one, if any node may
-     * have a blocker.
-     */
-    public boolean blocks(Task task) {
-        return EffectiveTaskState.isUnassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
-    }
-
     /** True if the first task of a new slot must go through the start gate instead of starting immediately. */
     public boolean mayBlock(Service service) {
         return state.currentRevision(service)
@@ -52,7 +56,8 @@ public final class RemovalFence {
                 .isPresent() && !fencingServices().isEmpty();
     }
 
-    private boolean mayBlock(Task task) {
+    /** True if the task may have a blocker on some node. */
+    public boolean mayBlock(Task task) {
         return PersistentData.isUsedBy(state, task) && !fencingServices().isEmpty();
     }
 
@@ -77,17 +82,6 @@ public final class RemovalFence {
     /** Returns the blocker that the task would have if it were placed on the node. */
     public Optional<Blocker> blockerOn(String nodeId, Task task) {
         return blockersOn(nodeId).isEmpty() ? Optional.empty() : find(task.toBuilder().setNodeId(nodeId).build());
-    }
-
-    /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
-    public String describe(Blocker blocker) {
-        Service service = state.service(blocker.task().getServiceId()).orElseGet(Service::getDefaultInstance);
-        if (service.hasOneOff()) {
-            return service.getName() + ", started by 'mure run', uses " + blocker.data().describe();
-        }
-        return service.getName() + '.' + blocker.task().getSlot()
-                + (service.getRemoved() ? " of a removed service is still stopping on " : " uses ")
-                + blocker.data().describe();
     }
 
     private Optional<Blocker> find(Task task) {

@@ -19,7 +19,20 @@ import java.util.stream.Stream;
 public final class WriterFence {
 
     /** A task that has not terminated, and the data that it writes. */
-    public record Writer(Task task, MountedData data) {}
+    public record Writer(Task task, MountedData data) implements DataConflict {
+
+        /** Returns, for example, {@code n1 is down, and db.1 may still write volume pg there}. */
+        @Override
+        public String describe(ClusterState state) {
+            Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
+            String name =
+                    service.getName() + '.' + task.getSlot() + (service.getRemoved() ? " of a removed service" : "");
+            return EffectiveTaskState.isLost(state, task)
+                    ? state.node(task.getNodeId()).orElseThrow().getName() + " is down, and " + name
+                            + " may still write " + data.describe() + " there"
+                    : name + " is still stopping on " + data.describe();
+        }
+    }
 
     private final ClusterState state;
 
@@ -61,16 +74,5 @@ public final class WriterFence {
         return TaskStates.occupiesNode(task) && task.getDesired().getState() != TaskState.TASK_STATE_READY
                 && state.node(task.getNodeId()).isPresent()
                 && MountedData.writtenBy(state, task, task.getNodeId()).contains(data);
-    }
-
-    /** Returns, for example, {@code n1 is down, and db.1 may still write volume pg there}. */
-    public String describe(Writer writer) {
-        Task task = writer.task();
-        Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
-        String name = service.getName() + '.' + task.getSlot() + (service.getRemoved() ? " of a removed service" : "");
-        return EffectiveTaskState.isLost(state, task)
-                ? state.node(task.getNodeId()).orElseThrow().getName() + " is down, and " + name + " may still write "
-                        + writer.data().describe() + " there"
-                : name + " is still stopping on " + writer.data().describe();
     }
 }

@@ -24,6 +24,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.RolloutView;
+import dev.mure.v1.RolloutWait.Rule;
 import dev.mure.v1.Service;
 import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Share;
@@ -113,9 +114,31 @@ class RolloutViewsTest {
 
         assertThat(waitReasons())
                 .contains("web.1 is prepared on alpha, keeps its old task while too many slots are out of service");
+        assertThat(view().getWaits(0).getRule()).isEqualTo(Rule.RULE_BUDGET);
         started(2);
         assertThat(waitReasons())
                 .contains("web.1 is prepared on alpha, keeps its old task while monitoring the first batch");
+        assertThat(view().getWaits(0).getRule()).isEqualTo(Rule.RULE_FIRST_BATCH);
+    }
+
+    @Test
+    void aStartFirstSlotWaitsForASurgeLane() {
+        running(1, OLD).startedFirst(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
+        running(2, OLD).startedFirst(2).task(2, NEW, TaskState.TASK_STATE_STARTING, task -> {});
+
+        assertThat(waitReasons())
+                .contains("web.1 is prepared on alpha, starts when fewer slots run two tasks");
+        assertThat(view().getWaits(0).getRule()).isEqualTo(Rule.RULE_SURGE_LIMIT);
+    }
+
+    @Test
+    void aStartFirstSlotWaitsForItsFailedAttemptToStop() {
+        running(1, OLD).task(1, NEW, TaskState.TASK_STATE_STARTING,
+                task -> task.setId("t1-failed").getDesiredBuilder().setState(TaskState.TASK_STATE_SHUTDOWN));
+        startedFirst(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
+
+        assertThat(waitReasons())
+                .containsExactly("web.1 is prepared on alpha, starts when an earlier task of its slot has stopped");
     }
 
     @Test
@@ -123,6 +146,13 @@ class RolloutViewsTest {
         running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
         assertThat(waitReasons()).containsExactly(
                 "web.1 is prepared on alpha, waits until the old task on alpha may be stopped");
+    }
+
+    @Test
+    void waitsForItsRestartDelay() {
+        started(1).task(1, NEW, TaskState.TASK_STATE_READY,
+                task -> task.setRestart(Restart.newBuilder().setInARow(1).setNotBeforeClockMillis(NOW + 4_000)));
+        assertThat(waitReasons()).containsExactly("web.1 is prepared on alpha, restart-delay: 4s left");
     }
 
     @Test
@@ -356,6 +386,10 @@ class RolloutViewsTest {
 
     private RolloutViewsTest started(int slot) {
         return slot(slot, entry -> entry.setStartedClockMillis(1));
+    }
+
+    private RolloutViewsTest startedFirst(int slot) {
+        return slot(slot, entry -> entry.setStartedClockMillis(1).setOrder(UpdateConfig.Order.START_FIRST));
     }
 
     private RolloutViewsTest slot(int number, UnaryOperator<SlotProgress.Builder> change) {

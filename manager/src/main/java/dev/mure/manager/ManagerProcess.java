@@ -1,5 +1,6 @@
 package dev.mure.manager;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.lifecycle.cluster.KnownPeers;
 import dev.mure.manager.lifecycle.join.JoinableCluster;
@@ -11,6 +12,7 @@ import dev.mure.manager.lifecycle.recovery.StateCopyFetcher;
 import dev.mure.manager.lifecycle.recovery.StateReplacement;
 import dev.mure.manager.lifecycle.start.LastStart;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.start.OlderManagerCheck;
 import dev.mure.manager.lifecycle.start.RaftTermConverter;
 import dev.mure.manager.lifecycle.start.ReadyNotifier;
 import dev.mure.manager.lifecycle.start.StartupException;
@@ -194,11 +196,23 @@ final class ManagerProcess {
                 new Registration(options, directory.nodeId(), member, keys, channels, starting.managers());
         ManagerServer server = new ManagerServer(options, directory.data(), tls, keys, member, channels,
                 registration::otherManagers, random);
+        // Before the server starts: only then does this manager write to the log as a leader.
+        if (isBelowMinimumLevel(member)) {
+            OlderManagerCheck.requireAbsent(registration.otherManagers(), channels::to);
+        }
         serverToStop = Optional.of(server);
         server.start();
         return new Registering(
                 new Running(member, server, registration, new StateCopyFetcher(member.histories(), channels)),
                 createsCluster(starting));
+    }
+
+    /** True if the log does not lock out older managers yet. Waits for the replay only if it may still show that. */
+    private static boolean isBelowMinimumLevel(RaftMember member) throws InterruptedException {
+        if (member.feed().current().featureLevel() < FeatureLevel.MINIMUM) {
+            member.histories().awaitReplay();
+        }
+        return member.feed().current().featureLevel() < FeatureLevel.MINIMUM;
     }
 
     private boolean createsCluster(Starting starting) {

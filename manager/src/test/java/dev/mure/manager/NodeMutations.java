@@ -1,8 +1,10 @@
 package dev.mure.manager;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.SetManagerRole;
@@ -26,10 +28,16 @@ public final class NodeMutations {
                 .build();
     }
 
+    /** Describes an agent of this release. One that reports no feature level would be held. */
+    public static NodeDescription.Builder agent() {
+        return NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT);
+    }
+
     /** Opens a session between the node's agent and a manager. */
     public static Mutation session(String id, String manager) {
         return Mutation.newBuilder()
-                .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId(manager))
+                .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId(manager)
+                        .setDescription(agent()))
                 .build();
     }
 }

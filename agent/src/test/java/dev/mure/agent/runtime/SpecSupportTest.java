@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class SpecSupportTest {
 
     @Test
-    void rejectsNewFieldsAndIgnoresFieldsThatWereAlwaysIgnored() {
+    void rejectsTheUnimplementedFieldsThatAreNotIgnorable() {
         SpecSupport support = SpecSupport.honouring(Set.of("container.image", "container.tty"));
 
         assertThat(support.unsupported()).contains("container.read_only", "container.groups")

@@ -201,7 +201,7 @@ public final class ControlClient {
 
     private void requireSupport(Message request, Predicate<ManagerStatus> mayServe) {
         NewFields required = NewFields.of(request);
-        if (required.level() > FeatureLevel.FIRST) {
+        if (required.level() > FeatureLevel.MINIMUM) {
             findOlderManager(required.level(), mayServe).ifPresent(manager -> {
                 throw new CommandException(ExitCode.FAILURE,
                         required.summary() + ": needs a newer version on " + manager.getNodeName());
@@ -212,7 +212,7 @@ public final class ControlClient {
     private Optional<ManagerStatus> findOlderManager(int level, Predicate<ManagerStatus> mayServe) {
         return call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance())
                 .getManagersList().stream()
-                .filter(manager -> mayServe.test(manager) && FeatureLevel.of(manager.getFeatureLevel()) < level)
+                .filter(manager -> mayServe.test(manager) && manager.getFeatureLevel() < level)
                 .findFirst();
     }
 

@@ -4,14 +4,8 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.v1.ConfigReference;
-import dev.mure.v1.Domain;
 import dev.mure.v1.FeatureOptions;
-import dev.mure.v1.FileTarget;
-import dev.mure.v1.Mount;
 import dev.mure.v1.NewValue;
-import dev.mure.v1.Schedule;
-import dev.mure.v1.SecretReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,15 +20,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The fields set in a message that were introduced after the first feature level.
+ * The fields set in a message that were introduced after the minimum feature level.
  *
  * @param level the feature level required to support all of them
  * @param names the sorted field paths, for example {@code task.container.read_only}
  */
 public record NewFields(int level, Set<String> names) {
 
-    /** No new fields: every release supports the message. */
-    public static final NewFields NONE = new NewFields(FeatureLevel.FIRST, Set.of());
+    /** No new fields: the previous release supports the message too. */
+    public static final NewFields NONE = new NewFields(FeatureLevel.MINIMUM, Set.of());
 
     /**
      * A field that is new or may contain something new. Most message types have none, and are not scanned.
@@ -56,20 +50,6 @@ public record NewFields(int level, Set<String> names) {
         return search.names.isEmpty() ? NONE : new NewFields(search.level, search.names);
     }
 
-    /** Returns a copy with an additional field that does not raise the level. */
-    public NewFields with(String name) {
-        Set<String> combined = new TreeSet<>(names);
-        combined.add(name);
-        return new NewFields(level, combined);
-    }
-
-    /** Returns the union with other fields. */
-    public NewFields with(NewFields others) {
-        Set<String> combined = new TreeSet<>(names);
-        combined.addAll(others.names);
-        return new NewFields(Math.max(level, others.level), combined);
-    }
-
     /**
      * Returns a human-readable list of the fields: {@code read_only, init}. A mutation kind is omitted if one of its
      * fields is listed, because the field is more specific.
@@ -87,7 +67,7 @@ public record NewFields(int level, Set<String> names) {
 
     private static final class Search {
         private final Set<String> names = new TreeSet<>();
-        private int level = FeatureLevel.FIRST;
+        private int level = FeatureLevel.MINIMUM;
 
         private void add(String name, int sinceLevel) {
             names.add(name);
@@ -99,7 +79,7 @@ public record NewFields(int level, Set<String> names) {
                 FieldDescriptor field = gated.field;
                 int count = field.isRepeated() ? message.getRepeatedFieldCount(field) : message.hasField(field) ? 1 : 0;
                 String name = path + field.getName();
-                if (count > 0 && gated.level > FeatureLevel.FIRST) {
+                if (count > 0 && gated.level > FeatureLevel.MINIMUM) {
                     add(name, gated.level);
                 }
                 boolean inspectValues =
@@ -111,7 +91,6 @@ public record NewFields(int level, Set<String> names) {
                                 .ifPresent(sinceLevel -> add(name + '=' + token, sinceLevel)));
                     }
                     if (value instanceof Message nested) {
-                        WidenedValues.find(nested).ifPresent(found -> add(name + '=' + found.kind(), found.level()));
                         scan(name + '.', nested);
                     }
                 }
@@ -132,6 +111,7 @@ public record NewFields(int level, Set<String> names) {
 
     private static Map<String, Integer> newValues(FieldDescriptor field) {
         return field.getOptions().getExtension(FeatureOptions.newValue).stream()
+                .filter(value -> value.getSinceLevel() > FeatureLevel.MINIMUM)
                 .collect(Collectors.toMap(value -> value.getName().toLowerCase(Locale.ROOT), NewValue::getSinceLevel));
     }
 
@@ -148,64 +128,14 @@ public record NewFields(int level, Set<String> names) {
     private static List<GatedField> findGatedFields(Descriptor type) {
         List<GatedField> gatedFields = new ArrayList<>();
         for (FieldDescriptor field : type.getFields()) {
-            int level = FeatureLevel.of(field.getOptions().getExtension(FeatureOptions.sinceLevel));
+            int level = field.getOptions().getExtension(FeatureOptions.sinceLevel);
             boolean containsNew = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
                     && !gatedFieldsOf(field.getMessageType()).isEmpty();
             Map<String, Integer> values = newValues(field);
-            if (level > FeatureLevel.FIRST || containsNew || !values.isEmpty()) {
+            if (level > FeatureLevel.MINIMUM || containsNew || !values.isEmpty()) {
                 gatedFields.add(new GatedField(field, level, values));
             }
         }
         return List.copyOf(gatedFields);
-    }
-
-    /**
-     * Detects the values of older fields that earlier releases cannot apply, and that are too many for {@code
-     * new_value} to list.
-     */
-    private static final class WidenedValues {
-
-        /** A kind of value, and the feature level that it requires. */
-        record Value(String kind, int level) {}
-
-        private static final Value PLUGIN_VOLUME_NAME = new Value("plugin volume name", 11);
-        private static final Value LARGE_OWNER = new Value("large owner id", 11);
-        private static final Value CRON_SHORTHAND = new Value("cron shorthand", 14);
-        private static final Value PRIVATE_ACME_NAME = new Value("private name with automatic TLS", 14);
-
-        private static final Pattern TEN_DIGITS = Pattern.compile("[0-9]{10}");
-
-        /** Returns the widened value that the message has, if any. */
-        static Optional<Value> find(Message message) {
-            return switch (message) {
-                case Mount mount when hasPluginVolumeName(mount) -> Optional.of(PLUGIN_VOLUME_NAME);
-                case SecretReference secret when hasLargeOwner(secret.getFile()) -> Optional.of(LARGE_OWNER);
-                case ConfigReference config when hasLargeOwner(config.getFile()) -> Optional.of(LARGE_OWNER);
-                case Schedule schedule when hasShorthand(schedule) -> Optional.of(CRON_SHORTHAND);
-                case Domain domain when hasPrivateAcmeName(domain) -> Optional.of(PRIVATE_ACME_NAME);
-                default -> Optional.empty();
-            };
-        }
-
-        private static boolean hasPluginVolumeName(Mount mount) {
-            return mount.getType() == Mount.Type.VOLUME && VolumeNames.requiresPlugin(mount.getSource());
-        }
-
-        private static boolean hasShorthand(Schedule schedule) {
-            return !CronShorthands.expand(schedule.getCron()).equals(schedule.getCron());
-        }
-
-        private static boolean hasPrivateAcmeName(Domain domain) {
-            boolean automatic = domain.getTls() == Domain.Tls.AUTO || domain.getTls() == Domain.Tls.TLS_UNSPECIFIED;
-            return automatic && domain.getCertificate().isEmpty() && DomainNames.isPrivate(domain.getName());
-        }
-
-        private static boolean hasLargeOwner(FileTarget file) {
-            return exceedsSignedInt(file.getUid()) || exceedsSignedInt(file.getGid());
-        }
-
-        private static boolean exceedsSignedInt(String id) {
-            return TEN_DIGITS.matcher(id).matches() && Long.parseLong(id) > Integer.MAX_VALUE;
-        }
     }
 }

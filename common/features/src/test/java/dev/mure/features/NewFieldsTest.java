@@ -2,24 +2,18 @@ package dev.mure.features;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.UnknownFieldSet;
 import dev.mure.v1.Batch;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.EndpointSpec;
-import dev.mure.v1.IngressPort;
-import dev.mure.v1.Mutation;
-import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
-import dev.mure.v1.Placement;
-import dev.mure.v1.PortConfig;
-import dev.mure.v1.ResourceAmounts;
-import dev.mure.v1.Revision;
-import dev.mure.v1.Schedule;
-import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.Transaction;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,109 +21,73 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class NewFieldsTest {
 
-    @Test
-    void engineLabelConstraintsNeedANewerLevel() {
-        assertThat(NewFields.of(Placement.newBuilder().addConstraints("engine.labels.a.b==c").build()).level())
-                .isEqualTo(10);
-        assertThat(NewFields.of(Placement.newBuilder().addConstraints("node.labels.a.b==c").build()).level())
-                .isEqualTo(1);
+    /** A schema with invented levels, because the real one does not always have each kind of annotation. */
+    private static final String SCHEMA = """
+            name: 'invented.proto' syntax: 'proto3'
+            enum_type { name: 'Color' value { name: 'RED' number: 0 } value { name: 'BLUE' number: 1 } }
+            message_type {
+              name: 'Part'
+              field { name: 'plain' number: 1 type: TYPE_BOOL }
+              field { name: 'fresh' number: 2 type: TYPE_BOOL options { [mure.v1.since_level]: 90 } }
+            }
+            message_type {
+              name: 'Whole'
+              field { name: 'released' number: 1 type: TYPE_BOOL options { [mure.v1.since_level]: 21 } }
+              field { name: 'ignorable' number: 2 type: TYPE_BOOL options { [mure.v1.since_level]: 1 } }
+              field { name: 'parts' number: 3 type_name: 'Part' label: LABEL_REPEATED }
+              field { name: 'color' number: 4 type_name: 'Color'
+                      options { [mure.v1.new_value] { name: 'BLUE' since_level: 91 } } }
+              field { name: 'rule' number: 5 type: TYPE_STRING
+                      options { [mure.v1.new_value] { name: 'node.ip' since_level: 92 }
+                                [mure.v1.new_value] { name: 'engine.labels.*' since_level: 93 }
+                                [mure.v1.new_value] { name: 'released' since_level: 21 } } }
+              field { name: 'choice' number: 6 type_name: 'Part'
+                      options { [mure.v1.new_value] { name: 'plain' since_level: 94 } } }
+            }""";
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            released: true ignorable: true      | 21 | ``
+            parts { plain: true fresh: false }  | 21 | ``
+            parts {} parts { fresh: true }      | 90 | parts.fresh
+            color: BLUE parts { fresh: true }   | 91 | color=blue parts.fresh
+            rule: ' Node.IP!=10.0.0.1'          | 92 | rule=node.ip
+            rule: 'node.ip-such'                | 21 | ``
+            rule: 'released'                    | 21 | ``
+            rule: 'engine.labels.a.b==c'        | 93 | rule=engine.labels.*
+            choice { plain: true }              | 94 | choice=plain
+            """)
+    void findsTheFieldsAndValuesAboveTheMinimumLevel(String text, int level, String names) throws Exception {
+        ExtensionRegistry options = ExtensionRegistry.newInstance();
+        FeatureOptions.registerAllExtensions(options);
+        FileDescriptor schema = FileDescriptor.buildFrom(TextFormat.parse(SCHEMA, options, FileDescriptorProto.class),
+                new FileDescriptor[0]);
+        DynamicMessage.Builder message = DynamicMessage.newBuilder(schema.findMessageTypeByName("Whole"));
+        TextFormat.merge(text, message);
+
+        NewFields found = NewFields.of(message.build());
+
+        assertThat(found.level()).isEqualTo(level);
+        assertThat(String.join(" ", found.names())).isEqualTo(names);
     }
 
     @Test
     void findsDeeplyNestedFields() {
-        assertThat(NewFields.of(logEntry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
-                new NewFields(2, Set.of("transactions.mutations.put_revision.task.container.read_only")));
+        Batch.Builder entry = Batch.newBuilder();
+        entry.addTransactionsBuilder().addMutationsBuilder().getPutRevisionBuilder().getTaskBuilder()
+                .addPrimaryCommand("leads").getContainerBuilder().setReadOnly(true);
+
+        assertThat(NewFields.of(entry.build()))
+                .isEqualTo(new NewFields(22, Set.of("transactions.mutations.put_revision.task.primary_command")));
     }
 
     @Test
     void summarizesAChangeInHumanReadableForm() {
-        Mutation.Builder secret = Mutation.newBuilder();
-        secret.getPutObjectBuilder().getSecretBuilder();
-        assertThat(NewFields.of(Transaction.newBuilder().addMutations(secret).build()).summary()).isEqualTo("secret");
-        Mutation.Builder removal = Mutation.newBuilder().setRemoveObject("o1");
-        assertThat(NewFields.of(Transaction.newBuilder().addMutations(removal).build()).summary())
-                .isEqualTo("remove_object");
-    }
-
-    @Test
-    void existingEnumValueCanBeNewInOneField() {
-        assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
-                .isEqualTo(new NewFields(5, Set.of("protocol=udp")));
-        assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).build()))
-                .isEqualTo(NewFields.NONE);
-        assertThat(NewFields.of(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
-                .isEqualTo(NewFields.NONE);
-    }
-
-    @Test
-    void stringValueOrElementKindCanBeNewInAField() {
-        assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none").build()))
-                .isEqualTo(new NewFields(10, Set.of("target=none")));
-        assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none-such").build()))
-                .isEqualTo(NewFields.NONE);
-        Placement placement =
-                Placement.newBuilder().addConstraints("node.role==worker").addConstraints(" Node.IP!=10.0.0.1").build();
-        assertThat(NewFields.of(placement).level()).isEqualTo(10);
-        assertThat(NewFields.of(placement).summary()).isEqualTo("constraints=node.ip");
-        ResourceAmounts.Builder amounts = ResourceAmounts.newBuilder();
-        amounts.addGenericResourcesBuilder().getDiscreteResourceSpecBuilder().setKind("gpu");
-        assertThat(NewFields.of(amounts.build()).level()).isEqualTo(7);
-        amounts.addGenericResourcesBuilder().getNamedResourceSpecBuilder().setKind("gpu");
-        assertThat(NewFields.of(amounts.build()).level()).isEqualTo(10);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            secrets { file { uid: '2147483647' } }                       | 4
-            secrets { file { uid: '2147483648' } }                       | 11
-            configs { file { gid: '4294967294' } }                       | 11
-            mounts { type: VOLUME }                                      | 4
-            mounts { type: VOLUME source: 'db.data_1-a' }                | 4
-            mounts { type: VOLUME source: '{{.Service.Name}}-{{ "a" }}' } | 4
-            mounts { type: BIND source: '/a/../b' }                      | 4
-            mounts { type: VOLUME source: 'nas/share$' }                 | 11
-            mounts { type: VOLUME source: '../{{.Task.Slot}}' }          | 11
-            """)
-    void widenedValuesNeedANewerLevel(String container, int level) throws Exception {
-        Batch entry = logEntry(TextFormat.parse(container, ContainerSpec.class).toBuilder());
-
-        assertThat(NewFields.of(entry).level()).isEqualTo(level);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            17  3 * * mon-fri       | 11
-            */59 */23 */31 */12 */7 | 11
-            @daily                  | 14
-            0 0 ? * mon             | 14
-            */60 * * * *            | 14
-            0 1,2-23/24 * * *       | 14
-            """)
-    void aScheduleThatOlderManagersCannotParseNeedsANewerLevel(String cron, int level) {
-        Service job = Service.newBuilder().setSchedule(Schedule.newBuilder().setCron(cron)).build();
-
-        assertThat(NewFields.of(Mutation.newBuilder().setPutService(job).build()).level()).isEqualTo(level);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            ""                                                | 12
-            name: 'shop.example.com' tls: AUTO                | 12
-            name: 'nas.internal' tls: INTERNAL                | 12
-            name: 'nas.internal' tls: OFF                     | 12
-            name: 'nas.internal' tls: AUTO certificate: 'own' | 12
-            name: 'nas.internal' tls: AUTO                    | 14
-            name: 'nas'                                       | 14
-            """)
-    void aPrivateNameWithAutomaticTlsNeedsANewerLevel(String domain, int level) throws Exception {
-        assertThat(NewFields.of(TextFormat.parse("domains { " + domain + " }", EndpointSpec.class)).level())
-                .isEqualTo(level);
-    }
-
-    @Test
-    void unsetFieldsNeedNoLevel() {
-        assertThat(NewFields.of(logEntry(ContainerSpec.newBuilder().setImage("web").setReadOnly(false))))
-                .isEqualTo(NewFields.NONE);
+        assertThat(new NewFields(90, Set.of("mutations.put_object", "mutations.put_object.secret")).summary())
+                .isEqualTo("secret");
+        assertThat(new NewFields(90, Set.of("mutations.remove_object")).summary()).isEqualTo("remove_object");
+        assertThat(new NewFields(90, Set.of("placement.constraints=node.ip")).summary())
+                .isEqualTo("constraints=node.ip");
     }
 
     @Test
@@ -153,15 +111,5 @@ class NewFieldsTest {
                 spec.toBuilder().clearContainer().setUnknownFields(unknownFields).build()))
                 .contains("field 99 of spec");
         assertThat(UnknownFields.findFirst("spec", TaskSpec.getDefaultInstance())).isEmpty();
-    }
-
-    private static Batch logEntry(ContainerSpec.Builder container) {
-        return Batch.newBuilder()
-                .addTransactions(Transaction.newBuilder()
-                        .addMutations(Mutation.newBuilder().setRemoveTask("t1"))
-                        .addMutations(Mutation.newBuilder()
-                                .setPutRevision(
-                                        Revision.newBuilder().setTask(TaskSpec.newBuilder().setContainer(container)))))
-                .build();
     }
 }

@@ -25,7 +25,6 @@ import dev.mure.v1.ReportRequest;
 import dev.mure.v1.SnapshotHeader;
 import dev.mure.v1.SnapshotRecord;
 import dev.mure.v1.TunnelRequest;
-import dev.mure.v1.TunnelResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -37,28 +36,26 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the schema against those of released versions. Each {@code schema/level-N.protoset} is the output of
- * {@code protoc --include_imports --descriptor_set_out} for the protos of the last release at feature level N.
+ * Checks the schema against that of the previous release. {@code schema/level-N.protoset} is the output of
+ * {@code protoc --include_imports --descriptor_set_out} for that release's protos.
  */
 class SchemaTest {
 
-    /** The renamed internal messages that no field or method leads to. */
-    private static final Map<String, Descriptor> RENAMED_ROOTS = Map.of(
-            "mure.v1.PassageRequest", TunnelRequest.getDescriptor(),
-            "mure.v1.PassageAnswer", TunnelResponse.getDescriptor());
+    /** The {@code since_level} of a field that the previous release can ignore. */
+    private static final int IGNORABLE = 1;
 
     /** The enums whose unknown values every release ignores. */
     private static final Set<EnumDescriptor> OPEN_ENUMS = Set.of(ErrorReason.Code.getDescriptor());
 
-    /** The schema of the last release at a feature level. */
-    record ReleasedSchema(int level, List<FileDescriptor> files) {
+    private final ReleasedSchema released =
+            new ReleasedSchema(loadDescriptors("level-" + FeatureLevel.MINIMUM + ".protoset"));
+
+    private record ReleasedSchema(List<FileDescriptor> files) {
         /** Maps each released message to today's: by name, or, if it was renamed, through the fields that hold it. */
         Map<Descriptor, Descriptor> successors() {
-            Map<String, Descriptor> current = new HashMap<>(RENAMED_ROOTS);
+            Map<String, Descriptor> current = new HashMap<>();
             messages(currentFiles()).forEach(type -> current.put(type.getFullName(), type));
             Map<Descriptor, Descriptor> successors = new HashMap<>();
             for (Descriptor before : messages(files)) {
@@ -96,20 +93,6 @@ class SchemaTest {
             }
             return found;
         }
-
-        @Override
-        public String toString() {
-            return "level " + level;
-        }
-    }
-
-    static Stream<ReleasedSchema> releasedSchemas() {
-        // The current level has a file only once it is released.
-        boolean currentIsReleased =
-                SchemaTest.class.getResource("/schema/level-" + FeatureLevel.CURRENT + ".protoset") != null;
-        int latest = currentIsReleased ? FeatureLevel.CURRENT : FeatureLevel.CURRENT - 1;
-        return IntStream.rangeClosed(FeatureLevel.FIRST, latest)
-                .mapToObj(level -> new ReleasedSchema(level, loadDescriptors("level-" + level + ".protoset")));
     }
 
     private static List<FileDescriptor> loadDescriptors(String name) {
@@ -126,17 +109,26 @@ class SchemaTest {
         }
     }
 
-    /** Nodes and stored data use the binary encoding, in which only numbers and types count. */
-    @ParameterizedTest
-    @MethodSource("releasedSchemas")
-    void everyReleasedFieldKeepsItsNumberAndType(ReleasedSchema released) {
+    /**
+     * Nodes and stored data use the binary encoding, in which only numbers and types count. The data of any release
+     * may still have a removed field, so its number stays reserved for good.
+     */
+    @Test
+    void everyReleasedFieldKeepsItsNumberAndType() {
         Map<Descriptor, Descriptor> successors = released.successors();
         for (Descriptor before : messages(released.files())) {
             Descriptor after = successors.get(before);
             assertThat(after).as(before.getFullName()).isNotNull();
+            assertThat(before.toProto().getReservedRangeList()).as("reserved numbers of %s", before.getFullName())
+                    .allMatch(range -> IntStream.range(range.getStart(), range.getEnd())
+                            .allMatch(after::isReservedNumber));
             for (FieldDescriptor field : before.getFields()) {
                 FieldDescriptor successor = after.findFieldByNumber(field.getNumber());
-                assertThat(successor).as(field.getFullName()).isNotNull();
+                if (successor == null) {
+                    assertThat(after.isReservedNumber(field.getNumber())).as("%s is reserved", field.getFullName())
+                            .isTrue();
+                    continue;
+                }
                 assertThat(type(successor)).as(field.getFullName()).isEqualTo(type(field));
                 if (isMessage(field)) {
                     assertThat(successor.getMessageType()).as(field.getFullName())
@@ -147,9 +139,8 @@ class SchemaTest {
     }
 
     /** Clients also use names: in generated code, and in JSON. */
-    @ParameterizedTest
-    @MethodSource("releasedSchemas")
-    void everyReleasedPublicMessageKeepsItsNames(ReleasedSchema released) {
+    @Test
+    void everyReleasedPublicMessageKeepsItsNames() {
         Map<Descriptor, Descriptor> successors = released.successors();
         assertThat(released.publicMessages()).extracting(Descriptor::getName).contains("ServiceSpec", "Node")
                 .doesNotContain("Hello", "Mutation");
@@ -163,9 +154,8 @@ class SchemaTest {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("releasedSchemas")
-    void everyReleasedMethodIsUnchanged(ReleasedSchema released) {
+    @Test
+    void everyReleasedMethodIsUnchanged() {
         assertThat(signatures(currentFiles())).containsAll(signatures(released.files()));
     }
 
@@ -183,9 +173,8 @@ class SchemaTest {
     }
 
     /** Otherwise an older leader would silently store the new field, or an older agent silently ignore it. */
-    @ParameterizedTest
-    @MethodSource("releasedSchemas")
-    void everyNewFieldDeclaresItsLevel(ReleasedSchema released) {
+    @Test
+    void everyNewFieldDeclaresItsLevel() {
         Map<Descriptor, Descriptor> predecessors = new HashMap<>();
         released.successors().forEach((before, after) -> predecessors.put(after, before));
         Set<Descriptor> seen = new HashSet<>();
@@ -193,10 +182,10 @@ class SchemaTest {
                 methods(currentFiles()).stream().map(MethodDescriptor::getInputType),
                 Stream.of(Batch.getDescriptor(), Envelope.getDescriptor(), SnapshotHeader.getDescriptor(),
                         SnapshotRecord.getDescriptor(), ManagerMessage.getDescriptor()))
-                .forEach(type -> assertNewFieldsHaveLevel(released.level(), predecessors, type, seen));
+                .forEach(type -> assertNewFieldsHaveLevel(predecessors, type, seen));
     }
 
-    private static void assertNewFieldsHaveLevel(int level, Map<Descriptor, Descriptor> predecessors, Descriptor type,
+    private static void assertNewFieldsHaveLevel(Map<Descriptor, Descriptor> predecessors, Descriptor type,
             Set<Descriptor> seen) {
         Descriptor before = predecessors.get(type);
         // The fields of a new message are covered by the level of the field that contains the message.
@@ -208,14 +197,13 @@ class SchemaTest {
             if (released == null) {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
-                        .matches(since -> since == FeatureLevel.FIRST
-                                || (since > level && since <= FeatureLevel.CURRENT));
+                        .matches(since -> since == IGNORABLE || isNew(since));
             } else if (isMessage(field)) {
-                assertNewFieldsHaveLevel(level, predecessors, field.getMessageType(), seen);
+                assertNewFieldsHaveLevel(predecessors, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM
                     && !OPEN_ENUMS.contains(field.getEnumType())) {
                 List<String> gated = field.getOptions().getExtension(FeatureOptions.newValue).stream()
-                        .filter(value -> value.getSinceLevel() > level && value.getSinceLevel() <= FeatureLevel.CURRENT)
+                        .filter(value -> isNew(value.getSinceLevel()))
                         .map(NewValue::getName).filter(name -> released.getEnumType().findValueByName(name) == null)
                         .toList();
                 assertThat(valueNames(field.getEnumType()).stream().filter(name -> !gated.contains(name)).toList())
@@ -223,6 +211,10 @@ class SchemaTest {
                         .isEqualTo(valueNames(released.getEnumType()));
             }
         }
+    }
+
+    private static boolean isNew(int level) {
+        return level > FeatureLevel.MINIMUM && level <= FeatureLevel.CURRENT;
     }
 
     /** Otherwise no agent could open a session while a manager is down, and a cluster could never be downgraded. */
@@ -234,7 +226,7 @@ class SchemaTest {
             for (FieldDescriptor field : type.getFields()) {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
-                        .isLessThanOrEqualTo(FeatureLevel.FIRST);
+                        .isLessThanOrEqualTo(FeatureLevel.MINIMUM);
             }
         }
     }

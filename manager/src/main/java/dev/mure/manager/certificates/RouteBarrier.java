@@ -3,7 +3,7 @@ package dev.mure.manager.certificates;
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.Node;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +34,7 @@ record RouteBarrier(Supplier<ClusterState> state, RouteAcks acks) {
 
     private List<String> lagging(long index) {
         return state.get().nodes().stream()
-                .filter(node -> TaskStates.isProxying(node) && DomainPorts.canServe(node))
+                .filter(node -> NodeConditions.receivesRoutes(node) && DomainPorts.canServe(node))
                 .filter(node -> acks.ackedIndex(node) < index).map(Node::getName).toList();
     }
 }

@@ -4,6 +4,7 @@ import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.operations.domain.RenewDomain;
 import dev.mure.manager.planning.certificates.CertificateObjects;
@@ -19,7 +20,6 @@ import dev.mure.v1.ListDomainsRequest;
 import dev.mure.v1.ListDomainsResponse;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.NodeDescription;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -97,7 +97,7 @@ class LocalStepsTest {
 
     @Test
     void listsDomainsInOrderAndWithoutKeys() throws Exception {
-        cluster.addNode("n1", NodeDescription.newBuilder().setHttpPort(8080).setHttpsPort(8443));
+        cluster.addNode("n1", NodeMutations.agent().setHttpPort(8080).setHttpsPort(8443));
         cluster.put("api", NAME + "/api:8080,tls=internal");
         cluster.put("shop", NAME + ":8080,tls=internal a.example.com:8080,tls=off");
         cluster.runFor(Duration.ZERO);

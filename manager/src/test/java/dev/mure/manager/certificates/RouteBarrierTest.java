@@ -2,8 +2,8 @@ package dev.mure.manager.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.replication.leader.RouteAcks;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeObservations;
 import dev.mure.v1.ReportRequest;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,9 +22,9 @@ class RouteBarrierTest {
     @Test
     void waitsForEveryNodeThatServesDomains() throws InterruptedException {
         DomainFixture cluster = new DomainFixture();
-        cluster.addNode("older", NodeDescription.newBuilder());
-        cluster.addNode("n1", NodeDescription.newBuilder().setHttpPort(80));
-        cluster.addNode("n2", NodeDescription.newBuilder().setHttpPort(80));
+        cluster.addNode("older", NodeMutations.agent());
+        cluster.addNode("n1", NodeMutations.agent().setHttpPort(80));
+        cluster.addNode("n2", NodeMutations.agent().setHttpPort(80));
         acknowledge("n1", 8);
         acknowledge("n2", 6);
         AtomicInteger checks = new AtomicInteger();

@@ -4,6 +4,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.replication.leader.ManagerLevel;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
@@ -92,7 +93,10 @@ final class SimulatedVersions {
     /** Randomly sets or clears a field that only newer agents support. */
     void randomize(TaskSpec.Builder spec) {
         if (mixed && random.nextInt(3) == 0) {
-            spec.getContainerBuilder().setReadOnly(random.nextBoolean());
+            spec.clearPreStop();
+            if (random.nextBoolean()) {
+                spec.addPreStop(LifecycleHook.newBuilder().addCommand("flush"));
+            }
         }
     }
 

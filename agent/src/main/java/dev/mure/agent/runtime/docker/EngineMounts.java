@@ -4,12 +4,13 @@ import com.github.dockerjava.api.model.BindPropagation;
 import com.github.dockerjava.api.model.Driver;
 import com.github.dockerjava.api.model.MountType;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
-import dev.mure.features.NewFields;
+import dev.mure.features.RuntimeOptions;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
 import dev.mure.v1.MountOrBuilder;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TmpfsOptions;
 import dev.mure.v1.VolumeDriver;
 import dev.mure.v1.VolumeOptions;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -49,10 +51,8 @@ final class EngineMounts {
 
     /** Returns the first unsupported mount option that a container uses. */
     static Optional<String> firstUnsupported(Optional<ApiVersion> apiVersion, ContainerSpec spec) {
-        var usedFields = NewFields.of(spec).names();
-        return unsupported(apiVersion).stream()
-                .filter(field -> usedFields.contains(field.substring("container.".length())))
-                .findFirst();
+        Set<String> used = RuntimeOptions.usedBy(TaskSpec.newBuilder().setContainer(spec).build());
+        return unsupported(apiVersion).stream().filter(used::contains).findFirst();
     }
 
     static List<com.github.dockerjava.api.model.Mount> of(ContainerSpec spec) {

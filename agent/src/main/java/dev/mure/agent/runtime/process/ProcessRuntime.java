@@ -22,6 +22,7 @@ import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.images.PushedImageProvider;
+import dev.mure.features.RuntimeOptions;
 import dev.mure.node.Directories;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ImageFound;
@@ -58,8 +59,6 @@ public final class ProcessRuntime implements ContainerRuntime {
             "container.env", "container.dir", "container.user", "container.init", "container.stop_signal",
             "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
             "container.platform", KernelLimits.ULIMITS, KernelLimits.OOM_SCORE);
-    /** Plain processes share the host's network, so they cannot be isolated from it. */
-    private static final String NO_NETWORK = "networks.target=none";
     /** Used for tasks of other nodes, because a task's own stop grace period is not persisted. */
     private static final Duration NEIGHBOUR_GRACE = Duration.ofSeconds(10);
 
@@ -106,8 +105,10 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     @Override
     public RuntimeDescription describe() {
+        // Plain processes share the host's network, so they cannot be isolated from it.
         SpecSupport support =
-                SpecSupport.honouring(SUPPORTED_FIELDS).without(limits.unsupportedFields()).without(NO_NETWORK);
+                SpecSupport.honouring(SUPPORTED_FIELDS).without(limits.unsupportedFields())
+                        .without(RuntimeOptions.NO_NETWORK);
         return new RuntimeDescription("process", version,
                 fileMounts.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
     }

@@ -11,8 +11,6 @@ import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GetServiceResponse;
-import dev.mure.v1.GetSwarmStatusResponse;
-import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.RolloutFailure;
@@ -21,7 +19,6 @@ import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,16 +37,9 @@ class RegistryAuthTest extends TestWithManager {
 
     @BeforeEach
     void stubResponses() throws IOException {
-        stubLeaderAtLevel(4);
         manager.respond("CreateService",
                 CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).addWarnings("take care").build());
         writeDockerConfig("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"bWU6cGFzcw==\"}}}");
-    }
-
-    private void stubLeaderAtLevel(int level) {
-        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setNodeName("m1").setLeader(true).setFeatureLevel(level))
-                .build());
     }
 
     private void writeDockerConfig(String text) throws IOException {
@@ -121,15 +111,5 @@ class RegistryAuthTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).startsWith("mure: ").contains(expected).hasLineCount(1);
         assertThat(manager.bodies("CreateService")).isEmpty();
-    }
-
-    @Test
-    void doesNotSendALoginToAnOlderLeader() {
-        List<String> command = List.of("service", "create", "-d", "--with-registry-auth", IMAGE);
-        stubLeaderAtLevel(3);
-        mureWithLogins(command.toArray(String[]::new));
-        CliRun run = mureWithLogins(command.toArray(String[]::new));
-        assertThat(run.err()).isEqualTo("mure: registry_login: needs a newer version on m1\n");
-        assertThat(manager.bodies("CreateService")).hasSize(1);
     }
 }

@@ -148,16 +148,14 @@ class ServiceCreateTest extends TestWithManager {
     @Test
     void doesNotSendNewerFieldsToAnOlderLeader() throws IOException {
         GetSwarmStatusResponse.Builder status = GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setNodeName("m1").setLeader(true))
+                .addManagers(ManagerStatus.newBuilder().setNodeName("m1").setLeader(true)
+                        .setFeatureLevel(FeatureLevel.MINIMUM))
                 .addManagers(ManagerStatus.newBuilder().setNodeName("m2"));
         manager.respond("GetSwarmStatus", status.build());
-        assertThat(mure("service", "create", "--detach", "--read-only", "img:1"))
-                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: read_only: needs a newer version on m1\n"));
+        assertThat(mure("service", "create", "--detach", "--pre-stop", "flush", "img:1"))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: pre_stop, command: needs a newer version on m1\n"));
         assertThat(manager.bodies("CreateService")).isEmpty();
 
-        status.getManagersBuilder(0).setFeatureLevel(2);
-        manager.respond("GetSwarmStatus", status.build());
-        mure("swarm", "status", "-q");
         ServiceSpec.Builder expected = minimalSpec();
         container(expected).setReadOnly(true).setInit(true);
         assertThat(create("--read-only", "--init")).isEqualTo(expected.build());

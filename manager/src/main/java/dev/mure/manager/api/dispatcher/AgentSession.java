@@ -10,7 +10,7 @@ import dev.mure.manager.planning.node.ReconnectStorm;
 import dev.mure.manager.planning.storage.location.PredecessorNodes;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
@@ -55,6 +55,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
     /** Status messages are only for display, and many statuses must fit into one transaction. */
     private static final int MAX_MESSAGE_LENGTH = 2_000;
+    private static final Status HOLD_NOTICE = Status.UNAVAILABLE.withDescription("this agent is too old for its"
+            + " managers, so its tasks keep running, but it gets no new tasks or routes: install the managers' version"
+            + " of Mure and restart it");
 
     /** The progress of the session, which determines how long the agent may be silent. */
     enum Phase {
@@ -286,6 +289,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                         .setClusterId(state.cluster().map(Cluster::getId).orElse(""))
                         .setHeartbeatPeriod(sessions.timing().heartbeatPeriod(state)))
                 .build());
+        if (state.node(nodeId).filter(NodeConditions::isAgentTooOld).isPresent() && sessions.isHoldNoticeDue(nodeId)) {
+            // Every release logs why a session has ended, and reconnects long before its node would be marked down.
+            end(HOLD_NOTICE);
+            return;
+        }
         sendManagers(state);
         sendMembership(state);
         send(assignments.complete(state, PredecessorNodes.defunctNodes(state, neighbours)));
@@ -440,7 +448,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void sendRoutes(ClusterState state) {
-        Optional<NodeDescription> agent = state.node(nodeId).filter(TaskStates::isProxying).map(Node::getDescription);
+        Optional<NodeDescription> agent =
+                state.node(nodeId).filter(NodeConditions::receivesRoutes).map(Node::getDescription);
         if (agent.isEmpty()) {
             return;
         }

@@ -48,6 +48,8 @@ final class SessionRegistry {
     private final Map<String, AgentSession> byNode = new ConcurrentHashMap<>();
     /** By node id: the id of the latest session that the agent itself ended. */
     private final Map<String, String> endedByAgent = new ConcurrentHashMap<>();
+    /** The nodes whose last session here was ended to tell the agent that it is too old. */
+    private final Set<String> toldOfHold = ConcurrentHashMap.newKeySet();
     private final LongAdder opened = new LongAdder();
     private volatile ManagerList managers = new ManagerList(0, List.of());
     private volatile boolean closed;
@@ -154,6 +156,11 @@ final class SessionRegistry {
             older.end(tryAnother("the node opened a newer session"));
         }
         return !session.isEnded();
+    }
+
+    /** Alternates for each node, so that the session after a notice lasts, and a restarted agent is told again. */
+    boolean isHoldNoticeDue(String nodeId) {
+        return !toldOfHold.remove(nodeId) && toldOfHold.add(nodeId);
     }
 
     /** Unregisters an ended session, and reports it as lost if the state still lists it as held. */

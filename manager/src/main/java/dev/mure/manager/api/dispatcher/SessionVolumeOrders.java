@@ -2,6 +2,7 @@ package dev.mure.manager.api.dispatcher;
 
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.VolumeOrders;
 import java.util.Optional;
@@ -14,7 +15,9 @@ final class SessionVolumeOrders {
 
     /** Returns the message with the node's orders, unless the agent has them or cannot execute any. */
     Optional<ManagerMessage> takeUnsent(ClusterState state, String nodeId) {
-        if (state.node(nodeId).filter(node -> node.getDescription().hasVolumeSupport()).isEmpty()
+        if (state.node(nodeId)
+                .filter(node -> node.getDescription().hasVolumeSupport() && !NodeConditions.isAgentTooOld(node))
+                .isEmpty()
                 || (state.hasSameObjects(checkedState) && state.hasSameNodes(checkedState))) {
             return Optional.empty();
         }

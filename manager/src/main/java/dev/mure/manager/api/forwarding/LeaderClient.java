@@ -120,7 +120,7 @@ public final class LeaderClient {
             return noLeader();
         }
         NewFields newFields = NewFields.of((Message) request);
-        if (newFields.level() > FeatureLevel.FIRST) {
+        if (newFields.level() > FeatureLevel.MINIMUM) {
             Optional<Outcome<R>> rejection = checkFeatureLevel(newFields, address.get(), timeout);
             if (rejection.isPresent()) {
                 return rejection.get();
@@ -136,7 +136,7 @@ public final class LeaderClient {
         Channel channel = channels.to(address);
         try {
             int leaderLevel =
-                    FeatureLevel.of(awaitResponse(queryTerm(channel, timeout), channel, address).getFeatureLevel());
+                    awaitResponse(queryTerm(channel, timeout), channel, address).getFeatureLevel();
             if (leaderLevel >= newFields.level()) {
                 return Optional.empty();
             }

@@ -4,7 +4,7 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.forwarding.SentTracer;
-import dev.mure.manager.planning.node.AgentCompatibility;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AskAgentRequest;
@@ -30,7 +30,7 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
             throws StatusException, InterruptedException {
         Optional<Node> target = state.current().node(nodeId);
         // Such an agent would ignore parts of the query, so its response could be wrong.
-        if (target.filter(AgentCompatibility::isTooOld).isPresent()) {
+        if (target.filter(NodeConditions::isAgentTooOld).isPresent()) {
             throw Status.FAILED_PRECONDITION
                     .withDescription("the agent of node " + target.get().getName() + " is too old: upgrade Mure there")
                     .asException();

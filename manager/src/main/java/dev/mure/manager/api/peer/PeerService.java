@@ -284,7 +284,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     /** Rejects a manager that could not read the log, because as a voter it would be missing from every vote. */
     public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, RejectedException.Kind kind)
             throws RejectedException {
-        int managerLevel = FeatureLevel.of(request.getRole().getFeatureLevel());
+        int managerLevel = request.getRole().getFeatureLevel();
         if (managerLevel < state.featureLevel()) {
             throw new RejectedException(kind, "manager " + request.getNodeName() + " has feature level " + managerLevel
                     + ", the cluster uses level " + state.featureLevel()

@@ -93,7 +93,7 @@ final class NodeCauses {
         // A node that is leaving the cluster is expected to be down.
         Optional<NodeUnavailability> unavailability = node.hasDescription() && !node.getLeaving()
                 ? NodeUnavailability.of(node).filter(reason -> switch (reason.kind()) {
-                    case DOWN, ENGINE -> true;
+                    case DOWN, ENGINE, OLDER_AGENT -> true;
                     // Lost history is reported once, for the cluster.
                     case DRAINED, PAUSED, SHUTTING_DOWN, HELD -> false;
                 })

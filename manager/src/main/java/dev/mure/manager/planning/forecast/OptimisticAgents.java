@@ -8,6 +8,7 @@ import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -135,7 +136,8 @@ final class OptimisticAgents {
     }
 
     private static boolean isNodeReady(ClusterState state, Task task) {
-        return state.node(task.getNodeId()).filter(HeldNodes::isReadyAndNotHeld).isPresent();
+        return state.node(task.getNodeId())
+                .filter(node -> node.getState() == NodeState.NODE_STATE_READY && !HeldNodes.isHeld(node)).isPresent();
     }
 
     /** Returns the time of the next transition; empty if all agents are idle. */

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.images;
 
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ImageContent;
@@ -28,7 +27,7 @@ public final class ImageCopies {
     /** True if the node's agent has an image store, and the node is not down, held or leaving. */
     public static boolean canStoreImages(Node node) {
         return HeldNodes.isReadyAndNotHeld(node) && !node.getLeaving()
-                && node.getDescription().getRuntime().equals("docker") && !AgentCompatibility.isTooOld(node);
+                && node.getDescription().getRuntime().equals("docker");
     }
 
     /** True if the node can store images, and has a copy of this one or the disk space for it. */
@@ -61,7 +60,7 @@ public final class ImageCopies {
 
     /** True if the node has a copy and is neither down nor held. */
     public static boolean isSource(Node node, String digest) {
-        return HeldNodes.isReadyAndNotHeld(node) && hasCopy(node, digest) && !AgentCompatibility.isTooOld(node);
+        return HeldNodes.isReadyAndNotHeld(node) && hasCopy(node, digest);
     }
 
     /**

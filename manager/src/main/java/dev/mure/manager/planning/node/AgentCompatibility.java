@@ -2,69 +2,62 @@ package dev.mure.manager.planning.node;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
+import dev.mure.features.RuntimeOptions;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Assignment;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
-import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.Revision;
-import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * Checks that a node's agent supports everything that a task's spec sets, because an older agent would silently ignore
- * unknown fields.
+ * Checks that a node's agent supports everything that a task's spec sets: an older agent would silently ignore unknown
+ * fields, and a runtime rejects the options that it lacks.
  */
 public final class AgentCompatibility {
 
-    /** Known to all agents, but rejected by engines whose kernel lacks support for it. */
+    /** Ignorable, but rejected by engines whose kernel lacks support for it. */
     public static final String CPU_LIMIT = "resources.limits.nano_cpus";
 
     private AgentCompatibility() {}
 
     /**
-     * Returns the fields of a spec that an agent might not support. Placement is excluded, because agents do not
-     * evaluate it.
-     */
-    public static NewFields requiredFields(TaskSpec spec) {
-        NewFields fields = NewFields.of(spec.hasPlacement() ? spec.toBuilder().clearPlacement().build() : spec);
-        return spec.getResources().getLimits().getNanoCpus() == 0 ? fields : fields.with(CPU_LIMIT);
-    }
-
-    /** Returns what a service requires beyond its spec: an older agent would run a one-off task without its command. */
-    public static NewFields requiredFields(Optional<Service> service) {
-        return service.filter(Service::hasOneOff).isPresent()
-                ? NewFields.of(Assignment.newBuilder().setOneOff(true).build())
-                : NewFields.NONE;
-    }
-
-    /**
-     * Returns the reason why the agent cannot honour the fields, if any.
+     * The parts of a task that an agent might not support.
      *
-     * @param required the result of {@link #requiredFields(TaskSpec)}
+     * @param level the feature level that the agent needs
+     * @param options the {@link RuntimeOptions} that the task uses
      */
-    public static Optional<PlacementFailure> check(NodeDescription agent, NewFields required) {
-        if (FeatureLevel.of(agent.getFeatureLevel()) < required.level()) {
+    public record Required(int level, Set<String> options) {}
+
+    /** Returns what a task requires. Placement is excluded, because agents do not evaluate it. */
+    public static Required requiredBy(TaskSpec spec, EndpointSpec endpoint) {
+        Set<String> options = new HashSet<>(RuntimeOptions.usedBy(spec));
+        if (spec.getResources().getLimits().getNanoCpus() != 0) {
+            options.add(CPU_LIMIT);
+        }
+        int specLevel = NewFields.of(spec.hasPlacement() ? spec.toBuilder().clearPlacement().build() : spec).level();
+        return new Required(Math.max(specLevel, NewFields.of(endpoint).level()), options);
+    }
+
+    /** Returns the reason why the agent cannot run a task, if any. */
+    public static Optional<PlacementFailure> check(NodeDescription agent, Required required) {
+        if (agent.getFeatureLevel() < required.level()) {
             return Optional.of(PlacementFailure.OLDER_AGENT);
         }
-        return Collections.disjoint(agent.getUnsupportedList(), required.names())
+        return Collections.disjoint(agent.getUnsupportedList(), required.options())
                 ? Optional.empty()
                 : Optional.of(PlacementFailure.UNSUPPORTED);
     }
 
-    /** True if the node's agent is older than the previous release. It keeps its tasks, but is given no work. */
-    public static boolean isTooOld(Node node) {
-        return node.hasDescription() && node.getDescription().getFeatureLevel() < FeatureLevel.MINIMUM;
-    }
-
-    /** True if the agent can proxy this published port. */
+    /** True unless the port has a new field that the agent lacks. A held agent keeps the ports of its tasks. */
     public static boolean supportsPort(NodeDescription agent, IngressPort port) {
-        return FeatureLevel.of(agent.getFeatureLevel()) >= NewFields.of(port).level();
+        return Math.max(FeatureLevel.MINIMUM, agent.getFeatureLevel()) >= NewFields.of(port).level();
     }
 
     /**
@@ -72,24 +65,18 @@ public final class AgentCompatibility {
      * placed. A task whose container already exists keeps running.
      */
     public static boolean isUnsupported(ClusterState state, Task task) {
-        return state.featureLevel() > FeatureLevel.FIRST
-                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
+        return TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
                 && TaskStates.isDesired(task)
                 && state.node(task.getNodeId())
                         .filter(node -> !supportsEverything(node.getDescription()))
-                        .flatMap(node -> check(node.getDescription(), requiredFieldsOf(state, task)))
+                        .flatMap(node -> state.revision(task.getServiceId(), task.getRevision())
+                                .flatMap(revision -> check(node.getDescription(),
+                                        requiredBy(revision.getTask(), EndpointSpec.getDefaultInstance()))))
                         .isPresent();
     }
 
     /** Spares each starting task the scan of its spec, which uses reflection. */
     private static boolean supportsEverything(NodeDescription agent) {
         return agent.getFeatureLevel() >= FeatureLevel.CURRENT && agent.getUnsupportedCount() == 0;
-    }
-
-    private static NewFields requiredFieldsOf(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .map(Revision::getTask)
-                .map(spec -> requiredFields(spec).with(requiredFields(state.service(task.getServiceId()))))
-                .orElse(NewFields.NONE);
     }
 }

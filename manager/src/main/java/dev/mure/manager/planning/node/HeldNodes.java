@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.node;
 
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -20,9 +21,9 @@ public final class HeldNodes {
         return node.getHeld() && !NodeSessions.isConnected(node);
     }
 
-    /** The test for work that needs the node's agent: a held node is READY, but its agent gets no assignments. */
+    /** The test for work that needs the node's agent. A node is READY even if it is held, or its agent is too old. */
     public static boolean isReadyAndNotHeld(Node node) {
-        return node.getState() == NodeState.NODE_STATE_READY && !isHeld(node);
+        return node.getState() == NodeState.NODE_STATE_READY && !isHeld(node) && !NodeConditions.isAgentTooOld(node);
     }
 
     public static Mutation hold(String nodeId) {

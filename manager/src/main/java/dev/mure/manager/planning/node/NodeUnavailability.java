@@ -24,6 +24,8 @@ public record NodeUnavailability(Kind kind, String description) {
         SHUTTING_DOWN,
         /** The agent has applied lost history. */
         HELD,
+        /** The agent must be upgraded. */
+        OLDER_AGENT,
         /** The agent reports a problem on the host. */
         ENGINE
     }
@@ -36,6 +38,9 @@ public record NodeUnavailability(Kind kind, String description) {
         }
         if (HeldNodes.isHeld(node)) {
             return Optional.of(new NodeUnavailability(Kind.HELD, "held, because history was lost"));
+        }
+        if (NodeConditions.isAgentTooOld(node)) {
+            return Optional.of(new NodeUnavailability(Kind.OLDER_AGENT, "held, because its agent is too old"));
         }
         if (NodeConditions.isShuttingDown(node) && node.getAvailability() == Node.Availability.ACTIVE) {
             return Optional.of(new NodeUnavailability(Kind.SHUTTING_DOWN, "shutting down"));

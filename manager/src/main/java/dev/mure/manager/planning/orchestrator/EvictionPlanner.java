@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.features.NewFields;
+import dev.mure.features.RuntimeOptions;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
@@ -48,11 +49,13 @@ final class EvictionPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
-        boolean draining = state.nodes().stream().anyMatch(NodeConditions::isDraining);
+        boolean anyNodeEvicts = state.nodes().stream()
+                .anyMatch(node -> NodeConditions.isDraining(node) || NodeConditions.isAgentTooOld(node));
         Set<String> affected = affectedByNodeChanges(state, changed);
         for (Service service : changed.affectedServicesIn(state)) {
-            boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service)
-                    || !state.slotIndex(service.getId()).toRestart().isEmpty();
+            boolean mayEvict =
+                    anyNodeEvicts || affected.contains(service.getId()) || hasNodeRequirements(state, service)
+                            || !state.slotIndex(service.getId()).toRestart().isEmpty();
             if (!service.getRemoved() && service.hasReplicated() && mayEvict) {
                 evict(state, service, nowMillis, plan);
             }
@@ -78,12 +81,13 @@ final class EvictionPlanner implements Planner {
                 .collect(Collectors.toSet());
     }
 
-    /** True if some nodes may be unsuitable for the service, because it has constraints or uses newer features. */
+    /** True if some nodes may be unsuitable for the service, because of its constraints, networks or options. */
     private static boolean hasNodeRequirements(ClusterState state, Service service) {
         return state.revisionsOf(service.getId())
                 .stream()
                 .map(Revision::getTask)
                 .anyMatch(spec -> spec.getPlacement().getConstraintsCount() > 0
+                        || spec.getNetworksCount() > 0 || !RuntimeOptions.usedBy(spec).isEmpty()
                         || !NewFields.of(spec).equals(NewFields.NONE));
     }
 

@@ -37,7 +37,7 @@ enum PlacementRule {
             case RESOURCES -> PlacementFailure.RESOURCES
                     .unless(capacity.hasResources(task.demand(), takenOver, capacity.withheldFrom(task)));
             case PLACEMENT -> task.selector().checkPlacement(node);
-            case AGENT -> AgentCompatibility.check(node.getDescription(), task.newFields());
+            case AGENT -> AgentCompatibility.check(node.getDescription(), task.agent());
             case INGRESS -> PlacementFailure.OLDER_AGENT
                     .unless(!task.needsIngress() || !node.getDescription().getTrafficAddress().isEmpty());
             case DEVICES -> task.selector().checkDevices(node);

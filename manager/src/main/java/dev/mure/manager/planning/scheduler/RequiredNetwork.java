@@ -44,7 +44,7 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> lay
         return new RequiredNetwork(id, network.map(NamedObject::getName).orElse(id),
                 network.map(NamedObject::getNetwork).flatMap(NetworkLayouts::subnetLayout),
                 network.filter(found -> found.getNetwork().getAttachable()).isPresent(),
-                network.map(found -> NewFields.of(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
+                network.map(found -> NewFields.of(found.getNetwork()).level()).orElse(FeatureLevel.MINIMUM));
     }
 
     /** Checks a node against this network. Returns empty if the node has a usable subnet of it. */
@@ -57,7 +57,7 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> lay
                     "no networks: "
                             + MeshNodes.problem(node).orElse("the cluster has more nodes than the mesh supports")));
         }
-        if (FeatureLevel.of(node.getDescription().getFeatureLevel()) < level) {
+        if (node.getDescription().getFeatureLevel() < level) {
             return Optional.of(new Problem(PlacementFailure.NETWORK, "network " + name + " needs a newer agent"));
         }
         if (node.getMeshNumber() > layout.get().maxNodes()) {

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.scheduler;
 
-import dev.mure.features.NewFields;
 import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.NodeSelector;
 import dev.mure.manager.state.store.ClusterState;
@@ -18,7 +17,7 @@ import java.util.Optional;
 /**
  * The requirements that a node must meet for a task to be placed on it.
  *
- * @param newFields the spec fields that only newer agents support
+ * @param agent the feature level and the options that the node's agent must support
  * @param onlyNodeId the node that the task is pinned to; empty if there is none
  * @param needsIngress true if other nodes must be able to forward connections to the task
  * @param networks the networks in which the node must have an address for the task
@@ -26,7 +25,8 @@ import java.util.Optional;
  * @param homeNodeId the node on which the task need not yield to those that {@linkplain CapacityHolds await} capacity:
  *     its only node, or its predecessor's; may be empty
  */
-public record TaskRequirements(ResourceDemand demand, NodeSelector selector, NewFields newFields, String onlyNodeId,
+public record TaskRequirements(ResourceDemand demand, NodeSelector selector, AgentCompatibility.Required agent,
+        String onlyNodeId,
         boolean needsIngress, List<RequiredNetwork> networks, String predecessorNodeId, String homeNodeId) {
 
     public boolean allows(Node node) {
@@ -39,20 +39,19 @@ public record TaskRequirements(ResourceDemand demand, NodeSelector selector, New
         EndpointSpec endpoint = service.map(Service::getEndpoint).orElseGet(EndpointSpec::getDefaultInstance);
         return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec),
                 NodeSelector.of(revision),
-                AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint))
-                        .with(AgentCompatibility.requiredFields(service)),
+                AgentCompatibility.requiredBy(spec, endpoint),
                 onlyNodeId,
                 TaskStates.hasIngress(endpoint), RequiredNetwork.of(state, spec), predecessorNodeId, "");
     }
 
     /** Returns the requirements for a task that already has its addresses. */
     TaskRequirements withoutNetworks() {
-        return new TaskRequirements(demand, selector, newFields, onlyNodeId, needsIngress,
+        return new TaskRequirements(demand, selector, agent, onlyNodeId, needsIngress,
                 List.of(), "", homeNodeId);
     }
 
     TaskRequirements withHomeNode(String nodeId) {
-        return new TaskRequirements(demand, selector, newFields, onlyNodeId, needsIngress,
+        return new TaskRequirements(demand, selector, agent, onlyNodeId, needsIngress,
                 networks, predecessorNodeId, nodeId);
     }
 

@@ -64,7 +64,7 @@ final class UnschedulableReasons {
             case UNSUPPORTED -> node.getDescription()
                     .getUnsupportedList()
                     .stream()
-                    .filter(requirements.newFields().names()::contains)
+                    .filter(requirements.agent().options()::contains)
                     .map(field -> "not supported: " + field)
                     .toList();
             // These words are a stored format: StoredData finds the holder by them.

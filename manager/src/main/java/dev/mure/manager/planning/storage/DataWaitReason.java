@@ -85,6 +85,9 @@ public final class DataWaitReason {
                     + adviseOnLoss(nodesByVolume) + adviseOnLostPaths(nodeId, nodesByPath);
         }
         NodeUnavailability.Kind kind = NodeUnavailability.of(node.get()).orElseThrow().kind();
+        if (kind == NodeUnavailability.Kind.OLDER_AGENT) {
+            return "; upgrade that agent to start it there";
+        }
         if (kind != NodeUnavailability.Kind.DRAINED && kind != NodeUnavailability.Kind.PAUSED) {
             return "; bring that node back to keep the data" + adviseOnLoss(nodesByVolume)
                     + adviseOnLostPaths(nodeId, nodesByPath);
@@ -169,7 +172,8 @@ public final class DataWaitReason {
                 ? Optional.of("which left the cluster")
                 : NodeUnavailability.of(existing.get()).map(unavailability -> switch (unavailability.kind()) {
                     case DOWN -> unavailability.description();
-                    case DRAINED, PAUSED, SHUTTING_DOWN, HELD -> "which is " + unavailability.description();
+                    case DRAINED, PAUSED, SHUTTING_DOWN, HELD, OLDER_AGENT ->
+                            "which is " + unavailability.description();
                     case ENGINE -> "where " + unavailability.description();
                 });
     }

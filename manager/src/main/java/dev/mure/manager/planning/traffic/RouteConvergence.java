@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -57,7 +57,7 @@ public final class RouteConvergence {
             acks.clear();
             return DeferredStops.settledRoutes(state);
         }
-        List<Node> nodes = state.nodes().stream().filter(TaskStates::isProxying).toList();
+        List<Node> nodes = state.nodes().stream().filter(NodeConditions::receivesRoutes).toList();
         long ackedByAll = nodes.stream().mapToLong(ackedIndex).min().orElse(state.index());
         long stableIndex = Math.min(ackedByAll, advanceStableIndex(ackedByAll, nowMillis));
         SettledRoutes previous = DeferredStops.settledRoutes(state);

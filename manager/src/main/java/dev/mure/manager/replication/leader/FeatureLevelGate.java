@@ -43,7 +43,7 @@ public final class FeatureLevelGate implements Decisions {
     public <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Deadline deadline = Deadline.after(timeout);
-        int supportedLevel = FeatureLevel.FIRST;
+        int supportedLevel = FeatureLevel.MINIMUM;
         int ceiling = FeatureLevel.CURRENT;
         Optional<RejectedException> rejection = Optional.empty();
         while (true) {
@@ -92,7 +92,7 @@ public final class FeatureLevelGate implements Decisions {
                 return DecisionResult.unchanged(new Attempt.TooNew<>(fields));
             }
             List<Mutation> mutations = new ArrayList<>(result.mutations());
-            if (fields.level() > pending.featureLevel()) {
+            if (fields.level() > Math.max(FeatureLevel.MINIMUM, pending.featureLevel())) {
                 mutations.add(Mutation.newBuilder().setRaiseFeatureLevel(fields.level()).build());
             }
             return new DecisionResult<>(mutations, result.request(), result.noOp(),

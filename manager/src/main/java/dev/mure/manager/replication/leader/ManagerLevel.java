@@ -1,6 +1,5 @@
 package dev.mure.manager.replication.leader;
 
-import dev.mure.features.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +21,7 @@ public record ManagerLevel(String manager, OptionalInt level) {
 
     /** Returns the result for a manager that responded. */
     public static ManagerLevel of(String manager, int reportedLevel) {
-        return new ManagerLevel(manager, OptionalInt.of(FeatureLevel.of(reportedLevel)));
+        return new ManagerLevel(manager, OptionalInt.of(reportedLevel));
     }
 
     /** Returns the result for a manager that did not respond. */

@@ -36,6 +36,6 @@ public record TermStart(long leadershipId, boolean cold) {
             mutations.add(Mutation.newBuilder().setRaiseFeatureLevel(FeatureLevel.MINIMUM).build());
         }
         mutations.add(Mutation.newBuilder().setLeaderElected(LeaderElected.getDefaultInstance()).build());
-        return mutations;
+        return List.copyOf(mutations);
     }
 }

@@ -122,7 +122,7 @@ public final class ClusterState {
 
     /** Returns the cluster's feature level, which bounds what log entries may contain; every manager supports it. */
     public int featureLevel() {
-        return cluster.map(value -> FeatureLevel.of(value.getFeatureLevel())).orElse(FeatureLevel.FIRST);
+        return cluster.map(Cluster::getFeatureLevel).orElse(0);
     }
 
     /** True if a decision may use an optional feature of the given level. */
@@ -425,12 +425,10 @@ public final class ClusterState {
 
     /** Returns the header for a snapshot of this state; the caller adds the Raft position. */
     public SnapshotHeader.Builder snapshotHeader() {
-        SnapshotHeader.Builder header = SnapshotHeader.newBuilder().setFormat(FIRST_FORMAT);
-        // The earliest versions check only the format. They may read the snapshot as long as they may read the log.
-        if (featureLevel() > FeatureLevel.FIRST) {
-            header.setFormat(FORMAT_WITH_LEVEL).setFeatureLevel(featureLevel());
-        }
-        return header.setSequence(index)
+        return SnapshotHeader.newBuilder()
+                .setFormat(FORMAT_WITH_LEVEL)
+                .setFeatureLevel(featureLevel())
+                .setSequence(index)
                 .setClockMillis(clockMillis)
                 .setWallTime(wallTime)
                 .setRequestHorizon(requestHorizon())

@@ -1,5 +1,6 @@
 package dev.mure.manager.state.store;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.v1.HostCondition;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -21,9 +22,23 @@ public final class NodeConditions {
                 && node.getState() != NodeState.NODE_STATE_DOWN;
     }
 
-    /** True if a user has set the node active, and its machine is not shutting down. */
+    /** True if a user has set the node active, its machine is not shutting down, and its agent is not too old. */
     public static boolean isActive(Node node) {
-        return node.getAvailability() == Node.Availability.ACTIVE && !isShuttingDown(node);
+        return node.getAvailability() == Node.Availability.ACTIVE && !isShuttingDown(node) && !isAgentTooOld(node);
+    }
+
+    /**
+     * True if the node's last agent was older than the previous release. Such an agent keeps its session, because the
+     * tasks of a node that is down would be started again elsewhere. But it is held: it gets only the assignments of
+     * the tasks that it has already prepared, and nothing else that it could misread.
+     */
+    public static boolean isAgentTooOld(Node node) {
+        return node.hasDescription() && node.getDescription().getFeatureLevel() < FeatureLevel.MINIMUM;
+    }
+
+    /** True if the node is sent the current routes, and acknowledges them. */
+    public static boolean receivesRoutes(Node node) {
+        return TaskStates.isProxying(node) && !isAgentTooOld(node);
     }
 
     /** True if tasks are leaving the node: all of them after a user's drain, or the movable ones before a shutdown. */

@@ -23,7 +23,6 @@ import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.NetworkLayout;
 import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.NetworkView;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.RemoveNetworkRequest;
 import dev.mure.v1.Revision;
@@ -71,7 +70,7 @@ class NetworksTest {
     private void addNodeWithSubnet(String node, String interfaceName, String subnet) {
         state.apply(NodeMutations.node(node), Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId("s-" + node).setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder()
+                        .setDescription(NodeMutations.agent()
                                 .setNetworks(NetworkMembership.newBuilder()
                                         .addRanges(MachineRange.newBuilder()
                                                 .setInterface(interfaceName).setSubnet(subnet)))))

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.features.FeatureLevel;
-import dev.mure.features.NewFields;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
@@ -239,12 +238,5 @@ class ReleaseRequestsTest {
         assertThatThrownBy(() -> push(badCommit)).hasMessageStartingWith("INVALID_ARGUMENT: origin.commit.id: ");
         assertThatThrownBy(() -> push(build("a b", 2))).hasMessageStartingWith("INVALID_ARGUMENT: origin.stacks: ");
         assertThat(manager.state.current().index()).isEqualTo(before.index());
-    }
-
-    @Test
-    void messagesAndOriginsNeedNoNewerManagers() {
-        assertThat(NewFields.of(stack("shop", "One").build())).isEqualTo(NewFields.of(stack("shop", "").build()));
-        assertThat(NewFields.of(build("shop", 1).build()))
-                .isEqualTo(NewFields.of(ImageScenario.request(APP, 1, "n1").build()));
     }
 }

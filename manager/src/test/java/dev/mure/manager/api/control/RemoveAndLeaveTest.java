@@ -3,6 +3,7 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
@@ -13,7 +14,6 @@ import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PeerGrpc;
@@ -192,7 +192,7 @@ class RemoveAndLeaveTest {
     void agentLeavesTogetherWithItsManager() throws IOException {
         try (InMemoryManager follower = startFollower("m2")) {
             state.apply(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("m2").setSessionId("s")
-                    .setManagerId("m1").setDescription(NodeDescription.newBuilder().setHostname("h"))).build());
+                    .setManagerId("m1").setDescription(NodeMutations.agent().setHostname("h"))).build());
             leave(stub(follower), false);
             assertThat(state.current().node("m2")).hasValueSatisfying(
                     node -> {

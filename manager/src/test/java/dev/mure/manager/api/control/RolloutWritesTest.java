@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.features.MethodRules;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.MethodSchema;
@@ -93,7 +94,7 @@ class RolloutWritesTest {
 
     @Test
     void aRetriedRequestRestartsASlotOnce() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         addTask("t1", id, 1, "n1");
         RestartSlotRequest request = RestartSlotRequest.newBuilder().setSlot("web.1")
                 .setRequest(RequestId.newBuilder().setId("0123456789abcdef0123456789abcdef")).build();
@@ -108,7 +109,7 @@ class RolloutWritesTest {
 
     @Test
     void thePlanOfAScaleDownNamesTheSlots() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         addTask("t1", id, 1, "n1");
         ServiceView web = control.getService(GetServiceRequest.newBuilder().setService(id).build()).getService();
         UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder().setService(id)
@@ -165,7 +166,7 @@ class RolloutWritesTest {
 
     @Test
     void rejectsARollbackWhenTheHostPortIsInUse() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         String old = create("old", task -> task.addPorts(port(8080)));
         addRevision(old, 2);
         setRevision(old, 2);
@@ -175,13 +176,13 @@ class RolloutWritesTest {
                 Status.Code.FAILED_PRECONDITION,
                 "revision 1 of service old can't run any more: its host ports are in use"
                         + " on every node that it may run on: 8080/tcp on n1 by service other");
-        addAgent("n2", NodeDescription.newBuilder());
+        addAgent("n2", NodeMutations.agent());
         assertThat(rollback(request -> request.setService("old").setToRevision(1)).getRevision()).isEqualTo(1);
     }
 
     @Test
     void rejectsARollbackWhenNoNodeIsLargeEnough() {
-        addAgent("n1", NodeDescription.newBuilder().setNanoCpus(1_000_000_000).setMemoryBytes(1 << 30));
+        addAgent("n1", NodeMutations.agent().setNanoCpus(1_000_000_000).setMemoryBytes(1 << 30));
         String old = create("old",
                 task -> task.getResourcesBuilder().getReservationsBuilder().setNanoCpus(2_000_000_000));
         addRevision(old, 2);
@@ -193,7 +194,7 @@ class RolloutWritesTest {
 
     @Test
     void rejectsARollbackWhenNoNodeMeetsTheConstraints() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         String old = create("old",
                 task -> task.getPlacementBuilder().addConstraints("node.labels.zone==a"));
         addRevision(old, 2);
@@ -266,7 +267,7 @@ class RolloutWritesTest {
 
     @Test
     void rejectsAnAbortToARevisionThatCanNoLongerRun() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         String old = create("old", task -> task.getPlacementBuilder().addConstraints("node.labels.zone==a"));
         manager.state.apply(Mutation.newBuilder()
                 .setPutRevision(
@@ -293,7 +294,7 @@ class RolloutWritesTest {
 
     @Test
     void plansAnUpdateWithoutApplyingIt() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         addTask("t1", id, 1, "n1");
         ClusterState before = manager.state.current();
         PlanUpdateResponse plan = plan(SpecSamples.redis("web", "redis:4"));
@@ -316,7 +317,7 @@ class RolloutWritesTest {
 
     @Test
     void plansNothingForAnEqualSpec() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         addTask("t1", id, 1, "n1");
         PlanUpdateResponse plan = plan(SpecSamples.redis("web", "redis:3"));
         assertThat(plan.getEffect()).isEqualTo(UpdateServiceResponse.Effect.UNCHANGED);
@@ -326,7 +327,7 @@ class RolloutWritesTest {
 
     @Test
     void planListsTheBlockersOfAnUpdate() {
-        addAgent("n1", NodeDescription.newBuilder());
+        addAgent("n1", NodeMutations.agent());
         addTask("t1", id, 1, "n1");
         updateNode(request -> request.setAvailability(Node.Availability.PAUSE));
         assertThat(plan(SpecSamples.redis("web", "redis:4")).getBlockersList())
@@ -390,7 +391,7 @@ class RolloutWritesTest {
 
     @Test
     void changesAvailabilityAndLabelsOfANode() {
-        addAgent("n1", NodeDescription.newBuilder().setHostname("alpha"));
+        addAgent("n1", NodeMutations.agent().setHostname("alpha"));
         updateNode(request -> request.addAddLabels(label("zone", "a")).addAddLabels(label("disk", "ssd")));
         updateNode(request -> request.setAvailability(Node.Availability.DRAIN)
                 .addRemoveLabels("disk")

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import dev.mure.features.NewFields;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
@@ -227,7 +226,7 @@ class SecretsAndConfigsTest {
     }
 
     @Test
-    void marksTemplateReferencesSoThatOnlyCapableAgentsReceiveThem() {
+    void marksTemplateReferences() {
         createTemplate(CONFIG, "site", "{{.Task.Slot}}", "golang");
         create(CONFIG, "plain", "{{.Task.Slot}}");
         createService(serviceSpec("web", container -> {
@@ -236,8 +235,6 @@ class SecretsAndConfigsTest {
         }));
         assertThat(container("web").getConfigsList()).extracting(ConfigReference::getTemplateDriver)
                 .containsExactly("", "golang");
-        assertThat(NewFields.of(container("web").getConfigs(1)).level()).isEqualTo(5);
-        assertThat(NewFields.of(container("web").getConfigs(0)).level()).isLessThan(5);
         update(CONFIG, "site", "{{.Task.ID}}");
         assertThat(container("web").getConfigs(1).getTemplateDriver()).isEqualTo("golang");
         assertThat(list(CONFIG, "site").getFirst().getTemplateDriver()).isEqualTo("golang");

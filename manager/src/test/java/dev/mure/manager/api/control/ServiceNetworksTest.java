@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.features.NewFields;
+import dev.mure.features.RuntimeOptions;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.object.CreateNetwork;
@@ -15,7 +15,6 @@ import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateService;
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -27,7 +26,6 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkAttachment;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -101,12 +99,7 @@ class ServiceNetworksTest {
 
         assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
         assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
-        NewFields required = AgentCompatibility.requiredFields(spec("batch", "none").getTask());
-        NodeDescription.Builder agent = NodeDescription.newBuilder();
-        assertThat(AgentCompatibility.check(agent.setFeatureLevel(9).build(), required)).isPresent();
-        assertThat(AgentCompatibility.check(agent.setFeatureLevel(10).build(), required)).isEmpty();
-        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), required))
-                .isPresent();
+        assertThat(RuntimeOptions.usedBy(spec("batch", "none").getTask())).contains(RuntimeOptions.NO_NETWORK);
     }
 
     @Test

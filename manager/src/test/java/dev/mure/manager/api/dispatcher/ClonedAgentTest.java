@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.control.node.UpdateNode;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
@@ -14,7 +15,6 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.UpdateNodeRequest;
 import io.grpc.Status;
@@ -131,7 +131,7 @@ class ClonedAgentTest extends DispatcherFixture {
 
     private FakeAgent hello(String process, String refusedAs) {
         return new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n1").setRefusedAs(refusedAs)
-                .setDescription(NodeDescription.newBuilder().setHostname("machine").setProcess(process)));
+                .setDescription(NodeMutations.agent().setHostname("machine").setProcess(process)));
     }
 
     private FakeAgent connect(String process, String refusedAs) throws InterruptedException {

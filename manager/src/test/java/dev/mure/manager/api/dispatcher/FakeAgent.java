@@ -1,6 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.mure.manager.NodeMutations;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignments;
@@ -8,7 +9,6 @@ import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerMessage;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskState;
@@ -98,6 +98,9 @@ final class FakeAgent implements AutoCloseable {
         if (requestStream == null) {
             connect(hello.getNodeId());
         }
+        if (!hello.hasDescription()) {
+            hello.setDescription(NodeMutations.agent());
+        }
         hello.getDescriptionBuilder().setRuntime("process");
         return send(AgentMessage.newBuilder().setHello(hello.setNodeName("host-" + hello.getNodeId())).build());
     }
@@ -111,7 +114,7 @@ final class FakeAgent implements AutoCloseable {
     FakeAgent hello(String nodeId, String process) {
         return hello(Hello.newBuilder()
                 .setNodeId(nodeId)
-                .setDescription(NodeDescription.newBuilder().setHostname("machine").setProcess(process)));
+                .setDescription(NodeMutations.agent().setHostname("machine").setProcess(process)));
     }
 
     FakeAgent heartbeat() {

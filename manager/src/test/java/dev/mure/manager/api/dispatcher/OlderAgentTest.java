@@ -2,6 +2,7 @@ package dev.mure.manager.api.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
@@ -12,7 +13,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
@@ -67,7 +67,8 @@ class OlderAgentTest {
 
     private void createCluster(String... nodes) {
         commit(Mutation.newBuilder()
-                .setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(2).setTaskHistoryLimit(5)));
+                .setPutCluster(
+                        Cluster.newBuilder().setId("c").setFeatureLevel(FeatureLevel.CURRENT).setTaskHistoryLimit(5)));
         for (String node : nodes) {
             commit(Mutation.newBuilder()
                     .setPutNode(
@@ -75,16 +76,14 @@ class OlderAgentTest {
         }
     }
 
-    private void createReadOnlyService() {
-        createService(ContainerSpec.newBuilder().setReadOnly(true));
-    }
-
-    private void createService(ContainerSpec.Builder container) {
+    private void createService() {
+        TaskSpec.Builder spec = TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setReadOnly(true));
+        spec.addPreStopBuilder().addCommand("flush");
         commit(Mutation.newBuilder()
                 .setPutRevision(Revision.newBuilder()
                         .setServiceId("web")
                         .setNumber(1)
-                        .setTask(TaskSpec.newBuilder().setContainer(container))),
+                        .setTask(spec)),
                 Mutation.newBuilder()
                         .setPutService(Service.newBuilder()
                                 .setId("web")
@@ -117,40 +116,29 @@ class OlderAgentTest {
     @Test
     void schedulesATaskOnlyOnAgentsThatSupportItsWholeSpec() {
         createCluster("n1", "n2", "n3", "n4");
-        connectAgent("n1", 0);
-        connectAgent("n2", 1);
-        connectAgent("n3", 2, "container.read_only");
-        createReadOnlyService();
+        connectAgent("n1", FeatureLevel.MINIMUM);
+        connectAgent("n2", FeatureLevel.MINIMUM);
+        connectAgent("n3", FeatureLevel.CURRENT, "container.read_only");
+        createService();
         assertThat(newestTask().getNodeId()).isEmpty();
         assertThat(newestTask().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent; not supported by the runtime of 1 node)"
                         + ": not supported: container.read_only");
-        connectAgent("n4", 2, "container.something_else");
+        connectAgent("n4", FeatureLevel.CURRENT, "container.something_else");
         assertThat(newestTask().getNodeId()).isEqualTo("n4");
         assertThat(assignedTaskIds("n4")).containsExactly(newestTask().getId());
     }
 
     @Test
-    void aPluginVolumeNameWaitsForAnAgentThatSupportsIt() {
-        createCluster("n1", "n2");
-        connectAgent("n1", 10);
-        createService(ContainerSpec.newBuilder()
-                .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("nas/share$")));
-        assertThat(newestTask().getStatus().getError()).contains("1 node runs an older agent");
-        connectAgent("n2", 11);
-        assertThat(newestTask().getNodeId()).isEqualTo("n2");
-    }
-
-    @Test
     void aNodeWithAnEngineProblemGetsNoNewTasks() {
         createCluster("n1");
-        connectAgent("n1", 2);
+        connectAgent("n1", FeatureLevel.CURRENT);
         commit(Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder()
                         .setNodeId("n1")
                         .setState(NodeState.NODE_STATE_READY)
                         .setMessage("the engine is away")));
-        createReadOnlyService();
+        createService();
         assertThat(newestTask().getStatus().getError())
                 .isEqualTo("no suitable node (1 node not available for new tasks): on n1 the engine is away");
         commit(Mutation.newBuilder()
@@ -161,17 +149,17 @@ class OlderAgentTest {
     @Test
     void reschedulesAnUnpreparedTaskWhenItsAgentIsDowngraded() {
         createCluster("n1", "n2");
-        connectAgent("n1", 2);
-        createReadOnlyService();
+        connectAgent("n1", FeatureLevel.CURRENT);
+        createService();
         Task placed = newestTask();
         assertThat(assignedTaskIds("n1")).containsExactly(placed.getId());
 
-        connectAgent("n1", 1);
+        connectAgent("n1", FeatureLevel.MINIMUM);
 
         assertThat(assignedTaskIds("n1")).isEmpty();
         assertThat(newestTask().getId()).isNotEqualTo(placed.getId());
         assertThat(newestTask().getStatus().getError()).isEqualTo("no suitable node (1 node runs an older agent)");
-        connectAgent("n2", 2);
+        connectAgent("n2", FeatureLevel.CURRENT);
         assertThat(newestTask().getNodeId()).isEqualTo("n2");
         observe(TaskState.TASK_STATE_READY);
         assertThat(state.task(placed.getId()).orElseThrow().getDesired().getState())
@@ -181,12 +169,12 @@ class OlderAgentTest {
     @Test
     void keepsARunningTaskWhenItsAgentIsDowngraded() {
         createCluster("n1");
-        connectAgent("n1", 2);
-        createReadOnlyService();
+        connectAgent("n1", FeatureLevel.CURRENT);
+        createService();
         observe(TaskState.TASK_STATE_RUNNING);
         Task running = newestTask();
 
-        connectAgent("n1", 1);
+        connectAgent("n1", FeatureLevel.MINIMUM);
 
         assertThat(newestTask()).isEqualTo(running);
         assertThat(assignedTaskIds("n1")).containsExactly(running.getId());

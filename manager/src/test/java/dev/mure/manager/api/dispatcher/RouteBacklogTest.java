@@ -2,6 +2,7 @@ package dev.mure.manager.api.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.AppliedState.Change;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
@@ -14,7 +15,6 @@ import dev.mure.v1.DesiredState;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NetworkAddress;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.Rollout;
@@ -45,7 +45,7 @@ class RouteBacklogTest {
         for (int i = 1; i <= 100; i++) {
             apply(Mutation.newBuilder().setPutNode(DispatcherFixture.node("n" + i)).build(),
                     Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n" + i).setSessionId("s")
-                            .setDescription(NodeDescription.newBuilder().setTrafficAddress("n" + i + ":7375")))
+                            .setDescription(NodeMutations.agent().setTrafficAddress("n" + i + ":7375")))
                             .build());
         }
         apply(service("web", false), service("small", false), running("small", "s1"));

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Assignment;
@@ -328,7 +329,7 @@ class RoutesTest extends DispatcherFixture {
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
         try (FakeAgent agent = new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n1")
-                .setDescription(NodeDescription.newBuilder().setTrafficAddress("n1:7375")))) {
+                .setDescription(NodeMutations.agent().setTrafficAddress("n1:7375")))) {
             assertThat(agent.awaitWelcome().getChanged(0).getAddressesList()).containsExactly(address);
             Route route = nextRoutes(agent).getChanged(0);
             assertThat(route.getPortsList()).isEmpty();
@@ -355,7 +356,7 @@ class RoutesTest extends DispatcherFixture {
             createRunningTask("web", "t1", "n1");
             assertThat(nextRoutes(agent).hasMesh()).isFalse();
             try (FakeAgent other = new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n2").setDescription(
-                    NodeDescription.newBuilder().setTrafficAddress("n2:7375").setNetworks(NetworkMembership.newBuilder()
+                    NodeMutations.agent().setTrafficAddress("n2:7375").setNetworks(NetworkMembership.newBuilder()
                             .setPublicKey(ByteString.copyFromUtf8("key")).setMtu(1200))))) {
                 other.awaitWelcome();
                 assertThat(nextRoutes(other).getMesh().getNodesList()).as("no planner runs here").isEmpty();

@@ -3,12 +3,12 @@ package dev.mure.manager.api.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import dev.mure.manager.NodeMutations;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeOrder;
@@ -59,7 +59,7 @@ class VolumeOrdersDispatchTest extends DispatcherFixture {
 
     private FakeAgent connect(String nodeId) throws InterruptedException {
         FakeAgent agent = new FakeAgent(channel).hello(Hello.newBuilder().setNodeId(nodeId)
-                .setDescription(NodeDescription.newBuilder().setVolumeSupport(VolumeSupport.getDefaultInstance())));
+                .setDescription(NodeMutations.agent().setVolumeSupport(VolumeSupport.getDefaultInstance())));
         agent.awaitWelcome();
         assertThat(nextOrders(agent)).isEmpty();
         return agent;

@@ -2,6 +2,7 @@ package dev.mure.manager.api.enrolment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.planning.Scenario;
@@ -15,7 +16,6 @@ import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.UpdateConfig;
@@ -66,7 +66,7 @@ class LeaveClusterTest {
         List<Mutation> mutations = new ArrayList<>(PredecessorNodes.takeOver(web.state(), "n4",
                 List.of(Neighbour.newBuilder().setNodeId("n1").build()), List.of(volumes)));
         mutations.addFirst(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n4")
-                .setSessionId("first").setDescription(NodeDescription.getDefaultInstance())).build());
+                .setSessionId("first").setDescription(NodeMutations.agent())).build());
         return commit(web, mutations).nodeUp("n4").settleFor(10_000);
     }
 

@@ -217,7 +217,7 @@ class LeaderForwardingTest {
             follower.state.set(NextState.of(follower.state.current(),
                     List.of(Mutation.newBuilder().setSetManagerRole(role).build()), 0), StateDelta.RESTORED);
             UpdateSwarmRequest request =
-                    UpdateSwarmRequest.newBuilder().setSwarmUpdate(SwarmUpdate.newBuilder().setHostAccess(true))
+                    UpdateSwarmRequest.newBuilder().setSwarmUpdate(SwarmUpdate.newBuilder().setStateQuotaBytes(1 << 30))
                             .build();
 
             // On a busy host, the leader may really seem dead.

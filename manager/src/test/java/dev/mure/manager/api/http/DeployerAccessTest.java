@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.mure.features.MethodRules;
-import dev.mure.features.NewFields;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.common.TestOperator;
@@ -23,7 +23,6 @@ import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PlanStackRequest;
 import dev.mure.v1.PlanStackResponse;
@@ -236,7 +235,7 @@ class DeployerAccessTest extends HttpServerFixture {
         assertThat(call(ADMIN, issue(CI, "ci")).text()).doesNotContain("without isolation");
         manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("bare")).build(),
                 Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n1")
-                        .setDescription(NodeDescription.newBuilder().setRuntime("process"))).build());
+                        .setDescription(NodeMutations.agent().setRuntime("process"))).build());
 
         assertThat(call(ADMIN, issue(CI, "ci")).text()).contains("node bare runs tasks without isolation");
     }
@@ -273,11 +272,9 @@ class DeployerAccessTest extends HttpServerFixture {
     }
 
     @Test
-    void theRecordHasADefaultLimitAndKeepsOlderManagersOut() {
+    void theRecordHasADefaultLimit() {
         Cluster cluster = manager.state.current().cluster().orElseThrow();
 
         assertThat(cluster.getClientCertificates(0).getDeployScope().getMaxReplicas()).isEqualTo(10);
-        assertThat(NewFields.of(cluster).level()).isEqualTo(15);
-        assertThat(NewFields.of(issue(CI, "ci")).level()).isEqualTo(15);
     }
 }

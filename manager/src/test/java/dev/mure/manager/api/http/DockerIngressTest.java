@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import dev.mure.manager.NodeMutations;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class DockerIngressTest extends HttpServerFixture {
     void showsANodeAddressAsTheVirtualIp(String trafficAddress, String expectedAddress) throws IOException {
         manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n7").setName("n7")).build(),
                 Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n7").setSessionId("s7")
-                        .setDescription(NodeDescription.newBuilder().setTrafficAddress(trafficAddress))).build());
+                        .setDescription(NodeMutations.agent().setTrafficAddress(trafficAddress))).build());
         call("POST", "/services/create", WEB);
 
         for (JsonElement service : List.of(call("GET", "/services/web", ""),

@@ -2,13 +2,13 @@ package dev.mure.manager.api.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeObservations;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReportRequest;
@@ -136,7 +136,7 @@ class AgentReportTest {
                         .setNodeId(nodeId)
                         .setNodeName(name)
                         .setSessionId(sessionId)
-                        .setDescription(NodeDescription.newBuilder().setHostname("host")))
+                        .setDescription(NodeMutations.agent().setHostname("host")))
                 .build();
     }
 

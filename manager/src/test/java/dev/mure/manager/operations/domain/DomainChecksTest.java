@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.certificates.DomainFixture;
@@ -16,7 +17,6 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Label;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.ServiceSpec;
 import java.util.Optional;
@@ -78,7 +78,7 @@ class DomainChecksTest {
 
     @Test
     void reservesThePortsThatTheNodesReport() throws RejectedException {
-        cluster.addNode("n1", NodeDescription.newBuilder().setHttpPort(8080).setHttpsPort(8443));
+        cluster.addNode("n1", NodeMutations.agent().setHttpPort(8080).setHttpsPort(8443));
         cluster.put("first", "80 a.test:1");
 
         assertThatThrownBy(() -> cluster.put("second", "8443")).hasMessageContaining("port 8443 serves domains");

@@ -8,7 +8,6 @@ import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.DomainSettingsUpdate;
-import dev.mure.v1.NodeDescription;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,20 +42,6 @@ class SetDomainSettingsTest {
     void rejectsAnInvalidValue(String text, String setting) {
         assertThatThrownBy(() -> update("set_trusted_proxies: true " + text)).isInstanceOf(RejectedException.class)
                 .hasMessageStartingWith(setting + ": ");
-    }
-
-    @Test
-    void rejectsOptionsThatAnAgentWhichServesDomainsWouldIgnore() throws Exception {
-        cluster.addNode("without-domains", NodeDescription.newBuilder().setFeatureLevel(1));
-        cluster.addNode("new", NodeDescription.newBuilder().setFeatureLevel(14).setHttpPort(80));
-        cluster.put("shop", "a.test:80,tls=off,http1-only");
-
-        cluster.addNode("old", NodeDescription.newBuilder().setFeatureLevel(13).setHttpPort(80));
-
-        assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,http1-only"))
-                .hasMessageContaining("domain b.test: http1-only: needs a newer agent on old:");
-        assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,allow=::1"))
-                .hasMessageContaining("domain b.test: allow: needs a newer agent on new, old:");
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.features.NewFields;
 import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
@@ -31,7 +30,6 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
-import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.VolumeGeneration;
 import dev.mure.v1.VolumeGone;
@@ -343,13 +341,6 @@ class VolumeMoveTest {
         assertThatThrownBy(() -> cluster.decide(new RemoveVolume("data", true))).hasMessage(busy);
         cluster.runUntil(Phase.SWITCHED);
         assertThatThrownBy(() -> cluster.decide(new CancelVolumeMove("data"))).hasMessageStartingWith("it is too late");
-    }
-
-    @Test
-    void aMoveNeedsTheFeatureLevel() throws Exception {
-        List<Mutation> mutations = new MoveVolume(MoveVolumeRequest.newBuilder().setName("data").build(), "m", "")
-                .decide(web.state(), web.now()).mutations();
-        assertThat(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()).level()).isEqualTo(15);
     }
 
     private static Scenario onePerNode(Scenario web) {

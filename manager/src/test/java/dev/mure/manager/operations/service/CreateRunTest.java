@@ -220,8 +220,8 @@ class CreateRunTest {
     @Test
     void isNotGivenToOlderAgentsAndIsRemovedIfItCannotStart() throws RejectedException {
         createWeb("pg", 0).agentFeatureLevel("n1", 14).agentFeatureLevel("n2", 14);
-        assertThat(run("r1", EXCLUSIVE).getStatus().getError()).contains("2 nodes run an older agent");
-        assertThat(problems()).isEmpty();
+        assertThat(run("r1", EXCLUSIVE).getStatus().getError()).contains("n1 is held, because its agent is too old");
+        assertThat(problems()).extracting(Explanation::getName).containsExactly("n1", "n2");
         assertThat(cluster.advance(61_000).state().service("r1")).isEmpty();
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.replication.leader.Decision;
@@ -126,7 +127,7 @@ class IngressPortsTest {
                         .setOpenSession(OpenSession.newBuilder()
                                 .setNodeId("n1")
                                 .setSessionId("s")
-                                .setDescription(NodeDescription.newBuilder().setTrafficAddress("10.0.0.1:30000")))
+                                .setDescription(NodeMutations.agent().setTrafficAddress("10.0.0.1:30000")))
                         .build());
         assertRejected("7373:80", "publish: port 7373 is reserved by Mure on every node: choose another one");
         assertRejected("7370:80h", "publish: port 7370 is reserved by Mure on every node: choose another one");
@@ -142,9 +143,9 @@ class IngressPortsTest {
     @Test
     void replacesTasksThatCannotGetANewPortWhileRunning() throws Exception {
         create("web", "8080:80");
-        runTaskOn("n1", NodeDescription.newBuilder().setRuntime("docker"));
+        runTaskOn("n1", NodeMutations.agent().setRuntime("docker"));
         assertThat(update("web", "8080:80", "8081:81").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        runTaskOn("n2", NodeDescription.newBuilder().setRuntime("docker").setPortsAtStart(true));
+        runTaskOn("n2", NodeMutations.agent().setRuntime("docker").setPortsAtStart(true));
         assertThat(update("web", "8082:80", "8081:81").getEffect()).as("the target port is already reachable")
                 .isEqualTo(Effect.SPEC_CHANGED);
         UpdateServiceResponse response = update("web", "8082:80", "8081:81", "8083:83");

@@ -3,7 +3,6 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.features.NewFields;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
@@ -337,7 +336,6 @@ class JobTimeoutTest {
     @Test
     void aRemovedTimeoutSparesTheRunInProgress() throws RejectedException {
         create("sync:1", JobTimeoutTest::limited);
-        assertThat(NewFields.of(job()).level()).isEqualTo(14);
 
         stack.updateManually("sync", spec -> spec.setJobTimeout(Durations.ZERO));
         pass(20);

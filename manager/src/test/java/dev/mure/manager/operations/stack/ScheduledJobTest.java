@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.control.overview.ServiceSummaries;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -306,7 +307,7 @@ class ScheduledJobTest {
 
     @Test
     void runsOnAgentsOfThePreviousRelease() throws RejectedException {
-        cluster.agentFeatureLevel("n1", 10).agentFeatureLevel("n2", 10);
+        cluster.agentFeatureLevel("n1", FeatureLevel.MINIMUM).agentFeatureLevel("n2", FeatureLevel.MINIMUM);
         create();
 
         pass(30);

@@ -16,9 +16,7 @@ import dev.mure.manager.replication.leader.TermContext;
 import dev.mure.manager.replication.leader.TermContexts;
 import dev.mure.v1.ContainedFailure;
 import dev.mure.v1.DeployStackRequest;
-import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject.KindCase;
-import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackSpec;
 import java.time.Duration;
@@ -30,8 +28,6 @@ import org.junit.jupiter.api.Test;
  * needs a higher level only once its step has created the service.
  */
 class StackControllerTest {
-
-    private static final int LEVEL_WITHOUT_DOMAINS = 11;
 
     private final StackScenario shop = new StackScenario();
     private final Decisions decisions = new Decisions() {
@@ -57,25 +53,13 @@ class StackControllerTest {
         return "id" + ++lastId;
     }
 
-    /** Deploys a database, and a web service with a domain that starts after the given services. */
-    private void deploy(int otherManagersLevel, String... webDependsOn) throws Exception {
-        ServiceSpec.Builder web = SpecSamples.redis("shop_web", "web:1").toBuilder()
-                .addLabels(Label.newBuilder().setKey("mure.domain.1").setValue("name=a.test,target=80,tls=off"));
+    /** Deploys a database, and a web service with a new feature that starts after the given services. */
+    private Decision<?> deployment(String... webDependsOn) {
+        ServiceSpec.Builder web = SpecSamples.redis("shop_web", "web:1").toBuilder().setShareVolumes(true);
         StackSpec.Builder stack = StackSpec.newBuilder().setName("shop");
         stack.addServicesBuilder().setSpec(SpecSamples.redis("shop_db", "db:1"));
         stack.addServicesBuilder().setSpec(web).addAllDependsOn(List.of(webDependsOn));
-        ManagerLevel.Query levels = () -> List.of(ManagerLevel.of("m2", otherManagersLevel));
-        var _ = new FeatureLevelGate(decisions, levels).commit(
-                StackDecisions.deploy(DeployStackRequest.newBuilder().setStack(stack).build(), this::nextId),
-                Duration.ofSeconds(1));
-
-        TermContext term = TermContexts.of(decisions, shop::state, shop.cluster::now);
-        try (StackController controller = new StackController(term, levels, this::nextId, failures, Duration.ZERO)) {
-            for (int i = 0; i < 100 && shop.isInProgress() && shop.state().serviceByName("shop_web").isEmpty(); i++) {
-                shop.cluster.advance(500).settle();
-                controller.poll();
-            }
-        }
+        return StackDecisions.deploy(DeployStackRequest.newBuilder().setStack(stack).build(), this::nextId);
     }
 
     /** Deploys two stacks, and polls until the first fails to create its second service. */
@@ -123,24 +107,39 @@ class StackControllerTest {
 
     @Test
     void aLaterStepRaisesTheFeatureLevel() throws Exception {
-        deploy(FeatureLevel.CURRENT, "shop_db");
+        // Without the gate, as if only the later step derived the new field.
+        var _ = shop.decide(deployment("shop_db"));
 
-        assertThat(shop.state().featureLevel()).isGreaterThan(LEVEL_WITHOUT_DOMAINS)
-                .isGreaterThanOrEqualTo(NewFields.of(shop.storedService("web")).level());
+        TermContext term = TermContexts.of(decisions, shop::state, shop.cluster::now);
+        try (StackController controller = new StackController(term,
+                () -> List.of(ManagerLevel.of("m2", FeatureLevel.CURRENT)), this::nextId, failures, Duration.ZERO)) {
+            for (int i = 0; i < 100 && shop.state().serviceByName("shop_web").isEmpty(); i++) {
+                shop.cluster.advance(500).settle();
+                controller.poll();
+            }
+        }
+
+        assertThat(shop.state().featureLevel()).isGreaterThan(FeatureLevel.MINIMUM)
+                .isEqualTo(NewFields.of(shop.storedService("web")).level());
     }
 
+    /** The rejection fails the step, which rolls the stack back, instead of blocking the whole transaction. */
     @Test
-    void aLaterStepThatIsTooNewForAManagerRollsTheStackBack() throws Exception {
-        deploy(LEVEL_WITHOUT_DOMAINS, "shop_db");
+    void aLaterStepThatIsTooNewForAManagerIsRejected() {
+        TransactionBuilder transaction =
+                new TransactionBuilder(shop.state().withLevelCeiling(FeatureLevel.MINIMUM), shop.cluster.now());
 
-        assertThat(shop.view().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.view().getMessage()).contains("shop_web: ", "domains", "upgrade or start the others");
-        assertThat(shop.state().featureLevel()).isLessThanOrEqualTo(LEVEL_WITHOUT_DOMAINS);
+        assertThatThrownBy(() -> transaction.add(deployment())).isInstanceOf(RejectedException.class)
+                .hasMessageContainingAll("share_volumes", "upgrade or start the others");
+        assertThat(transaction.mutations()).isEmpty();
     }
 
     @Test
     void aFirstStepThatIsTooNewRejectsTheDeploymentAndNamesTheManager() {
-        assertThatThrownBy(() -> deploy(LEVEL_WITHOUT_DOMAINS)).isInstanceOf(RejectedException.class)
+        FeatureLevelGate gate =
+                new FeatureLevelGate(decisions, () -> List.of(ManagerLevel.of("m2", FeatureLevel.MINIMUM)));
+
+        assertThatThrownBy(() -> gate.commit(deployment(), Duration.ofSeconds(1))).isInstanceOf(RejectedException.class)
                 .hasMessageEndingWith("needs a newer version on m2");
         assertThat(shop.state().services()).isEmpty();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.model.ProblemKind;
@@ -160,9 +161,9 @@ class InjectedProblemsTest {
                         ProblemKind.NOT_SUPPORTED, "web.1", "no suitable node (not supported by the runtime of 1 node)",
                         "n1: not supported: resources.limits.nano_cpus", SERVICE_UPDATE + "--limit-cpu 0 web"),
                 new ProblemCase("agent too old for the spec",
-                        updateDescription(withSizedNodes(1), "n1", agent -> agent.setFeatureLevel(1)
+                        updateDescription(withSizedNodes(1), "n1", agent -> agent.setFeatureLevel(FeatureLevel.MINIMUM)
                                 .setMureVersion("0.9")).update(spec -> {
-                                    spec.getContainerBuilder().setReadOnly(true);
+                                    spec.addPreStopBuilder().addCommand("flush");
                                     return spec;
                                 }).scale(1),
                         ProblemKind.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",

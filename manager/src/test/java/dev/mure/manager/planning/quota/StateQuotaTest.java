@@ -80,7 +80,7 @@ class StateQuotaTest {
         assertThat(cluster.history().stream()
                 .filter(transaction -> transaction.getMutationsList().stream()
                         .anyMatch(mutation -> mutation.hasSetManagerRole() || mutation.hasPutCluster())))
-                .isNotEmpty().allMatch(transaction -> NewFields.of(transaction).level() == 1);
+                .isNotEmpty().allMatch(transaction -> NewFields.of(transaction).equals(NewFields.NONE));
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
@@ -13,7 +14,6 @@ import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PutNode;
@@ -104,7 +104,7 @@ class PlacementBenchmarkTest {
                     .setOpenSession(OpenSession.newBuilder()
                             .setNodeId("node" + i)
                             .setSessionId("s")
-                            .setDescription(NodeDescription.newBuilder()
+                            .setDescription(NodeMutations.agent()
                                     .setOs("linux")
                                     .setArchitecture("x86_64")
                                     .setNanoCpus(64_000_000_000L)

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.state.events.TransactionWithEvents;
@@ -14,7 +15,6 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
@@ -47,7 +47,7 @@ class RouteConvergenceTest {
         for (String node : List.of("n1", "n2", "n3")) {
             state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(node).setName(node)).build(),
                     Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId(node)
-                            .setDescription(NodeDescription.newBuilder()
+                            .setDescription(NodeMutations.agent()
                                     .setTrafficAddress(node.equals("n3") ? "" : node + ":7375")))
                             .build());
         }

@@ -2,13 +2,13 @@ package dev.mure.manager.planning.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
@@ -41,7 +41,7 @@ class ServiceRoutesTest {
                     Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(node).setName(node)
                             .setAvailability(Node.Availability.ACTIVE)).build(),
                     Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId(node)
-                            .setDescription(NodeDescription.newBuilder().setTrafficAddress(node + ":7373"))).build(),
+                            .setDescription(NodeMutations.agent().setTrafficAddress(node + ":7373"))).build(),
                     Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("on-" + node).setServiceId("web")
                             .setNodeId(node)
                             .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))

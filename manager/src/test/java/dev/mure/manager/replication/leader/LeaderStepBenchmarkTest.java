@@ -1,6 +1,7 @@
 package dev.mure.manager.replication.leader;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.planning.start.SampleTasks;
@@ -11,7 +12,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReplicatedMode;
@@ -130,7 +130,7 @@ class LeaderStepBenchmarkTest {
                     .setOpenSession(OpenSession.newBuilder()
                             .setNodeId(id)
                             .setSessionId("session")
-                            .setDescription(NodeDescription.newBuilder()
+                            .setDescription(NodeMutations.agent()
                                     .setNanoCpus(64_000_000_000L)
                                     .setMemoryBytes(256L << 30)))
                     .build());

@@ -244,7 +244,7 @@ class DataKeyRotationTest {
         LeaderTerm term = cluster.leader().openTerm().orElseThrow();
         assertThat(TestCluster.awaitOutcome(term.submit(Batch.newBuilder()
                 .setTerm(term.number())
-                .setFeatureLevel(FeatureLevel.FIRST)
+                .setFeatureLevel(FeatureLevel.MINIMUM)
                 .addTransactions(Transaction.newBuilder().addMutations(mutation))
                 .build()))).isInstanceOf(CommitOutcome.Applied.class);
     }

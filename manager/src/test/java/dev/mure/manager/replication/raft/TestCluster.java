@@ -291,7 +291,7 @@ public final class TestCluster implements AutoCloseable {
     public static Batch put(long term, String nodeId, String name) {
         return Batch.newBuilder()
                 .setTerm(term)
-                .setFeatureLevel(FeatureLevel.FIRST)
+                .setFeatureLevel(FeatureLevel.MINIMUM)
                 .addTransactions(Transaction.newBuilder()
                         .addMutations(Mutation.newBuilder()
                                 .setPutNode(PutNode.newBuilder()

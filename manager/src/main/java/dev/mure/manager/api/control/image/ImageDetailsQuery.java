@@ -5,8 +5,8 @@ import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.SharedQueries;
 import dev.mure.manager.operations.service.ResolvedImage;
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.placement.Constraints;
@@ -54,7 +54,7 @@ public final class ImageDetailsQuery {
         Constraints constraints = Constraints.of(placement);
         return state.nodes()
                 .stream()
-                .filter(node -> hasEngine(node) && !AgentCompatibility.isTooOld(node)
+                .filter(node -> hasEngine(node) && !NodeConditions.isAgentTooOld(node)
                         && node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
                         && node.getSession().getLostClockMillis() == 0 && constraints.isMetBy(node));
     }

@@ -8,7 +8,7 @@ import dev.mure.manager.api.common.AgentResult;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.SharedQueries;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.CountRequests;
 import dev.mure.v1.Node;
@@ -51,7 +51,7 @@ public final class TrafficQuery {
     }
 
     private static List<Node> servingNodes(ClusterState state) {
-        return state.nodes().stream().filter(TaskStates::isProxying).toList();
+        return state.nodes().stream().filter(NodeConditions::receivesRoutes).toList();
     }
 
     private static Map<String, RequestsCounted> counts(List<Node> nodes, FanOut.NodeQuery query)

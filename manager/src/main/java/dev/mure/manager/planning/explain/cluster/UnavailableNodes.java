@@ -34,7 +34,9 @@ public record UnavailableNodes(ClusterState state, long nowMillis) {
         ProblemKind problem = classify(reason);
         Urgency urgency = problem == ProblemKind.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
         return new Cause(problem, urgency, reason.description(), () -> advice(node, reason))
-                .addDetails(() -> lastReport(node))
+                .addDetails(() -> reason.kind() == NodeUnavailability.Kind.OLDER_AGENT
+                        ? List.of("its tasks keep running, but it gets no new ones, and its routes go stale")
+                        : lastReport(node))
                 .addDetails(() -> waitingTaskDetails(node))
                 .addDetails(() -> graceDetails(node))
                 .setSince(downSince(node))
@@ -45,6 +47,7 @@ public record UnavailableNodes(ClusterState state, long nowMillis) {
         return switch (reason.kind()) {
             case DOWN -> ProblemKind.NODE_DOWN;
             case HELD -> ProblemKind.HISTORY_LOST;
+            case OLDER_AGENT -> ProblemKind.OLDER_AGENT;
             case ENGINE -> ProblemKind.ENGINE_TROUBLE;
             case DRAINED, PAUSED, SHUTTING_DOWN -> ProblemKind.NODES_NOT_IN_USE;
         };
@@ -105,6 +108,7 @@ public record UnavailableNodes(ClusterState state, long nowMillis) {
                             + " has live-restore",
                     "systemctl start docker");
             case HELD -> LostHistoryText.ACCEPT;
+            case OLDER_AGENT -> Advice.upgradeAgent(name);
             case SHUTTING_DOWN -> new Advice("wait until " + name + " has started again", "");
             case DOWN -> new Advice("on " + name + ", restart the agent; if the machine is gone for good,"
                     + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl restart mure-agent");
@@ -121,7 +125,7 @@ public record UnavailableNodes(ClusterState state, long nowMillis) {
                 .max(Comparator.comparing(node -> switch (NodeUnavailability.of(node).orElseThrow().kind()) {
                     case PAUSED -> 3;
                     case DRAINED -> 2;
-                    case ENGINE, HELD, SHUTTING_DOWN -> 1;
+                    case ENGINE, HELD, OLDER_AGENT, SHUTTING_DOWN -> 1;
                     case DOWN -> 0;
                 }))
                 .flatMap(this::advice);

@@ -1,13 +1,14 @@
 package dev.mure.manager.planning.storage.location;
 
-import dev.mure.manager.planning.node.AgentCompatibility;
 import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.RestoreAlternative;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeMoveOrBuilder;
@@ -241,10 +242,10 @@ public final class VolumeMoves {
 
     /** Returns why a node cannot send or receive volumes now. */
     public static Optional<String> findTransferProblem(Node node) {
-        if (!HeldNodes.isReadyAndNotHeld(node)) {
+        if (node.getState() != NodeState.NODE_STATE_READY || HeldNodes.isHeld(node)) {
             return Optional.of(node.getName() + (HeldNodes.isHeld(node) ? " is held" : " is down"));
         }
-        if (AgentCompatibility.isTooOld(node) || !node.getDescription().hasVolumeSupport()) {
+        if (NodeConditions.isAgentTooOld(node) || !node.getDescription().hasVolumeSupport()) {
             return Optional.of(node.getName() + " runs an agent that cannot transfer volumes: upgrade it");
         }
         return Optional.of(node.getDescription().getVolumeSupport().getProblem()).filter(text -> !text.isEmpty())

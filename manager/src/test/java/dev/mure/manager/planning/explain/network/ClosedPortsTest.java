@@ -2,11 +2,11 @@ package dev.mure.manager.planning.explain.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ClosedPort;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PortConfig;
 import java.util.List;
@@ -26,7 +26,7 @@ class ClosedPortsTest {
                         .setNodeId(node)
                         .setSessionId(node + "'")
                         .setManagerId("m1")
-                        .setDescription(NodeDescription.newBuilder().setTrafficAddress(address)
+                        .setDescription(NodeMutations.agent().setTrafficAddress(address)
                                 .addAllClosedPorts(List.of(closed)))));
     }
 
@@ -65,7 +65,7 @@ class ClosedPortsTest {
             assertThat(message()).as("%s may have it", node).isEmpty();
             scenario.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node)
                     .setSessionId(node + "'").setManagerId("m1")
-                    .setDescription(NodeDescription.newBuilder().addMissingPortAddresses("10.9.9.9"))));
+                    .setDescription(NodeMutations.agent().addMissingPortAddresses("10.9.9.9"))));
         }
 
         assertThat(message()).isEqualTo("port 8080 does not answer: it is bound to 10.9.9.9, which no ready node has");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
@@ -13,7 +14,6 @@ import dev.mure.v1.DesiredState;
 import dev.mure.v1.Leaving;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.PutNode;
@@ -451,7 +451,7 @@ class RolloutViewsTest {
                         .setOpenSession(OpenSession.newBuilder()
                                 .setNodeId("n1")
                                 .setSessionId("s")
-                                .setDescription(NodeDescription.getDefaultInstance()))
+                                .setDescription(NodeMutations.agent()))
                         .build()));
         all.addAll(mutations);
         all.add(Mutation.newBuilder().setPutRollout(change.apply(rollout)).build());

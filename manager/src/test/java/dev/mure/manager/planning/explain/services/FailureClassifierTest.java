@@ -108,7 +108,7 @@ class FailureClassifierTest {
                 .isEqualTo(expected.problem == ProblemKind.VOLUME_REFUSED);
         RolloutFailure stored = new FailureRule(ClusterState.empty()).report(task, task.getStatus().getError());
         assertThat(FailureClassifier.isOutOfMemory(stored)).isEqualTo(expected.code == Code.OUT_OF_MEMORY);
-        assertThat(NewFields.of(task).with(NewFields.of(stored))).isEqualTo(NewFields.NONE);
+        assertThat(List.of(NewFields.of(task), NewFields.of(stored))).containsOnly(NewFields.NONE);
     }
 
     private static Task failed(ErrorReason reason, String text) {

@@ -7,7 +7,6 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Placement;
-import dev.mure.v1.PortConfig;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
@@ -95,18 +94,5 @@ class TaskProblemTest {
                 .isEqualTo("gets no connections from published ports: its node runs an older agent");
         assertThat(web.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent)");
-    }
-
-    /** Agents of feature level 4 proxy only TCP connections. */
-    @Test
-    void udpPortsReachOnlyTasksOnNewerAgents() {
-        Scenario dns = Scenario.nodes(2).agentFeatureLevel("n1", 4).agentFeatureLevel("n2", 4).create("dns", 1).settle()
-                .publish(53, PortConfig.Protocol.UDP).scale(2);
-        assertThat(new TaskProblem(dns.state()).describe(dns.state().tasksOfSlot("web", 1).getLast()))
-                .isEqualTo("gets no datagrams from published ports: its node runs an older agent");
-        assertThat(dns.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
-                .isEqualTo("no suitable node (2 nodes run an older agent)");
-        dns.agentFeatureLevel("n2", 5).settle();
-        assertThat(dns.state().tasksOfSlot("web", 2).getLast().getNodeId()).isEqualTo("n2");
     }
 }

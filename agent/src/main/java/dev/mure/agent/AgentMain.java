@@ -109,7 +109,7 @@ public final class AgentMain {
             AgentEnrolment enrolment =
                     new AgentEnrolment(directory, nodeId, options.name(), options.join(), options.token());
             Optional<DockerSocket> socket = openDockerSocket(directory, options);
-            ClusterFile cluster = ClusterFile.open(stateDir);
+            ClusterFile cluster = ClusterFile.open(stateDir, nodeId);
             Optional<DockerSocketProxy> proxy =
                     socket.map(dockerSocket -> new DockerSocketProxy(dockerSocket, options.engineSocket(), dataDir));
             RestartHandover restart = new RestartHandover(directory, stateDir);

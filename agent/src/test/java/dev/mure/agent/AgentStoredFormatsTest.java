@@ -58,7 +58,7 @@ class AgentStoredFormatsTest {
         Path state = directory.resolve("agent");
         NodeIdentity node = new CredentialFile(DataDirectory.open(directory)).read().orElseThrow().identity();
         List<String> lines = new ArrayList<>(List.of("node " + node.nodeId()));
-        try (ClusterFile file = ClusterFile.open(state);
+        try (ClusterFile file = ClusterFile.open(state, node.nodeId());
                 ProcessRuntime runtime = new ProcessRuntime(directory, state.resolve("process"), "test");
                 SavedLogs logs = SavedLogs.open(state, runtime.access(), InstantSource.system())) {
             ClusterRecord record = file.record();
@@ -81,7 +81,7 @@ class AgentStoredFormatsTest {
     @Test
     void opensAnAgentDirectoryOfFormat1() throws Exception {
         StoredSamples.unpack("format-1.zip", directory);
-        try (ClusterFile file = ClusterFile.open(directory.resolve("agent"))) {
+        try (ClusterFile file = ClusterFile.open(directory.resolve("agent"), NODE)) {
             assertThat(file.record()).returns(CLUSTER, ClusterRecord::clusterId)
                     .returns(List.of("127.73.7.1:17370"), ClusterRecord::managers);
         }
@@ -127,7 +127,7 @@ class AgentStoredFormatsTest {
         StoredSamples.unpack("level-14.zip", directory);
         Path state = directory.resolve("agent");
 
-        try (ClusterFile file = ClusterFile.open(state)) {
+        try (ClusterFile file = ClusterFile.open(state, NODE)) {
             assertThat(file.record().leadershipId()).isEqualTo(-8395428069201610111L);
         }
         assertThat(StateDirectory.meshKeyFile(state, "jm8m4uvbmdkbjma10pr1m9is0")).exists();

@@ -28,7 +28,7 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
 
-/** The file of one saved log. docs/developers/formats.md describes both formats. */
+/** The file of one saved log. docs/developers/formats.md describes its format. */
 record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
 
     private static final String SUFFIX = ".gz";
@@ -40,32 +40,17 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
 
     /** Reads a file's header; empty if it is not a saved log. */
     static Optional<SavedLogFile> open(Path path) {
-        String[] parts = path.getFileName().toString().split("\\.", -1);
-        if (parts.length < 2) {
+        if (!path.toString().endsWith(SUFFIX)) {
             return Optional.empty();
         }
         try (InputStream in = Files.newInputStream(path)) {
-            SavedLog header = path.toString().endsWith(SUFFIX)
-                    ? SavedLog.parseDelimitedFrom(new GZIPInputStream(in))
-                    : headerOfFormat1(parts[0], parts[1], CodedInputStream.newInstance(in));
+            SavedLog header = SavedLog.parseDelimitedFrom(new GZIPInputStream(in));
             BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
             return Optional.ofNullable(header).map(
                     _ -> new SavedLogFile(path, header, attributes.size(), attributes.lastModifiedTime().toInstant()));
         } catch (IOException e) {
             return Optional.empty();
         }
-    }
-
-    private static SavedLog headerOfFormat1(String serviceId, String taskId, CodedInputStream in) throws IOException {
-        SavedLog.Builder header = SavedLog.newBuilder().setServiceId(serviceId).setTaskId(taskId).setFailed(true);
-        if (in.readTag() != 0) {
-            header.setFirstLineAt(LogLine.parseFrom(in.readBytes()).getAt());
-        }
-        return header.build();
-    }
-
-    boolean isCompressed() {
-        return path.toString().endsWith(SUFFIX);
     }
 
     boolean mayHaveLinesIn(LogRange range) {
@@ -77,19 +62,15 @@ record SavedLogFile(Path path, SavedLog header, long bytes, Instant savedAt) {
     /** Reads the lines after the part's position. Skips blocks without its text, but leaves all else to the caller. */
     void read(LogPart part, LogSink sink) throws IOException, InterruptedException {
         Reader reader = new Reader(part, sink);
-        if (!isCompressed()) {
-            reader.accept(Files.readAllBytes(path));
-        } else {
-            try (InputStream in = new GZIPInputStream(Files.newInputStream(path), READ_BUFFER_BYTES)) {
-                CodedInputStream blocks = CodedInputStream.newInstance(in, READ_BUFFER_BYTES);
-                blocks.skipRawBytes(blocks.readRawVarint32());
-                while (!blocks.isAtEnd()) {
-                    reader.accept(blocks.readByteArray());
-                    blocks.resetSizeCounter();
-                }
-            } catch (EOFException | ZipException | InvalidProtocolBufferException e) {
-                throw new IOException("its saved log is damaged: lines may be missing", e);
+        try (InputStream in = new GZIPInputStream(Files.newInputStream(path), READ_BUFFER_BYTES)) {
+            CodedInputStream blocks = CodedInputStream.newInstance(in, READ_BUFFER_BYTES);
+            blocks.skipRawBytes(blocks.readRawVarint32());
+            while (!blocks.isAtEnd()) {
+                reader.accept(blocks.readByteArray());
+                blocks.resetSizeCounter();
             }
+        } catch (EOFException | ZipException | InvalidProtocolBufferException e) {
+            throw new IOException("its saved log is damaged: lines may be missing", e);
         }
         sink.accept(LogLines.newBuilder().setCaughtUp(reader.position).build());
     }

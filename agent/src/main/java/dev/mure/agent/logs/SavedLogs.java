@@ -1,5 +1,6 @@
 package dev.mure.agent.logs;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
@@ -38,6 +39,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +59,7 @@ public final class SavedLogs implements AutoCloseable {
     /** An empty file, whose modification time is that of the newest output that the service has lost here. */
     private static final String GAP_SUFFIX = "-gap";
     private static final String TEMPORARY_FILE = "incomplete";
+    private static final Pattern FORMAT_1_NAME = Pattern.compile("(" + ID + ")\\.(?!gz$)(" + ID + ")");
 
     /** Determines what becomes of a copy that ends before the log does. */
     public enum Attempt {
@@ -120,7 +123,10 @@ public final class SavedLogs implements AutoCloseable {
     private void load() throws IOException {
         for (Path file : Directories.list(directory)) {
             String name = file.getFileName().toString();
-            if (name.endsWith(GAP_SUFFIX)) {
+            Matcher format1 = FORMAT_1_NAME.matcher(name);
+            if (format1.matches()) {
+                convert(file, format1.group(1), format1.group(2));
+            } else if (name.endsWith(GAP_SUFFIX)) {
                 gapsByService.put(name.substring(0, name.length() - GAP_SUFFIX.length()),
                         Files.getLastModifiedTime(file).toInstant());
             } else {
@@ -129,6 +135,21 @@ public final class SavedLogs implements AutoCloseable {
             }
         }
         updateServiceIds();
+    }
+
+    /** Rewrites a file of format 1, which has the end of a failed task's log as a single message. */
+    private void convert(Path file, String serviceId, String taskId) {
+        SavedLog header = SavedLog.newBuilder().setServiceId(serviceId).setTaskId(taskId).setFailed(true).build();
+        try (SavedLogFile.Writer writer = new SavedLogFile.Writer(directory.resolve(TEMPORARY_FILE), header)) {
+            writer.accept(LogLines.parseFrom(Files.readAllBytes(file)));
+            filesByTask.put(taskId, writer.publish(Files.getLastModifiedTime(file).toInstant()));
+            partialTaskIds.add(taskId);
+            delete(file);
+        } catch (InvalidProtocolBufferException _) {
+            delete(file);
+        } catch (IOException e) {
+            log.warn("Task {}: cannot convert its saved log; will retry at the next start: {}", taskId, e.toString());
+        }
     }
 
     private void createDirectory() throws IOException {
@@ -159,7 +180,7 @@ public final class SavedLogs implements AutoCloseable {
      */
     public boolean save(Assignment task, ContainerRef container, boolean taskFailed, Attempt attempt)
             throws InterruptedException {
-        if (has(task.getTaskId()) && !partialTaskIds.contains(task.getTaskId())) {
+        if (hasWhole(task.getTaskId())) {
             return true;
         }
         try {
@@ -329,10 +350,9 @@ public final class SavedLogs implements AutoCloseable {
         return filesByTask.containsKey(taskId);
     }
 
-    /** True if the task's log is saved, and not just its beginning, or its end as by earlier releases. */
+    /** True if the task's log is saved, and not just a part of it. */
     public boolean hasWhole(String taskId) {
-        SavedLogFile file = filesByTask.get(taskId);
-        return file != null && file.isCompressed() && !partialTaskIds.contains(taskId);
+        return has(taskId) && !partialTaskIds.contains(taskId);
     }
 
     /** Lists the logs that may have lines in a range, and the gaps in it. */

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -55,10 +54,10 @@ public final class ClusterFile implements AutoCloseable {
     }
 
     /** Creates the directory if necessary, and reads the file if it exists. */
-    public static ClusterFile open(Path directory) throws IOException {
+    public static ClusterFile open(Path directory, String nodeId) throws IOException {
         Files.createDirectories(directory);
         Path file = directory.resolve("cluster");
-        return new ClusterFile(file, read(file));
+        return new ClusterFile(file, read(file, nodeId));
     }
 
     public ClusterRecord record() {
@@ -165,11 +164,11 @@ public final class ClusterFile implements AutoCloseable {
                 + "\nmanagers="
                 + String.join(",", record.managers()) + "\n"
                 + (record.leadershipId() == 0 ? "" : "leadership=" + record.leadershipId() + "\n")
-                + record.cleanedUpNode().map(node -> "settled=" + node + "\n").orElse("")
+                + "settled=" + record.cleanedUpNode() + "\n"
                 + (record.refusal().isEmpty() ? "" : "refused=" + record.refusal() + "\n");
     }
 
-    private static ClusterRecord read(Path file) throws IOException {
+    private static ClusterRecord read(Path file, String nodeId) throws IOException {
         Map<String, String> values = new HashMap<>();
         try {
             for (String line : Files.readAllLines(file)) {
@@ -179,12 +178,14 @@ public final class ClusterFile implements AutoCloseable {
                 }
             }
             String managers = values.getOrDefault("managers", "");
+            // A file without this line is from before the check existed, so its node is not a newly joined one.
+            String cleanedUpNode = values.getOrDefault("settled", nodeId);
             return new ClusterRecord(values.getOrDefault("cluster", ""),
                     Long.parseLong(values.getOrDefault("epoch", "0")),
                     Long.parseLong(values.getOrDefault("index", "0")),
                     Long.parseLong(values.getOrDefault("leadership", "0")),
                     managers.isEmpty() ? List.of() : List.of(managers.split(",", -1)),
-                    Optional.ofNullable(values.get("settled")), values.getOrDefault("refused", ""));
+                    cleanedUpNode, values.getOrDefault("refused", ""));
         } catch (NoSuchFileException e) {
             return ClusterRecord.NONE;
         } catch (NumberFormatException e) {

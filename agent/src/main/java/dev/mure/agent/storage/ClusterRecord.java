@@ -1,7 +1,6 @@
 package dev.mure.agent.storage;
 
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The agent's persistent information about its cluster.
@@ -11,14 +10,13 @@ import java.util.Optional;
  *     least this epoch and {@code index}
  * @param leadershipId the leadership that wrote {@code index}; 0 if unknown
  * @param managers the gRPC addresses, as HOST:PORT
- * @param cleanedUpNode the last node id for which the containers of predecessor nodes on this host were cleaned up;
- *     empty in files written by older agents, which did not check for them
+ * @param cleanedUpNode the last node id for which the containers of predecessor nodes on this host were cleaned up
  * @param refusal {@code NODE/ID} if the managers refused this agent as a clone of that node; otherwise empty
  */
 public record ClusterRecord(String clusterId, long epoch, long index, long leadershipId, List<String> managers,
-        Optional<String> cleanedUpNode, String refusal) {
+        String cleanedUpNode, String refusal) {
 
-    public static final ClusterRecord NONE = new ClusterRecord("", 0, 0, 0, List.of(), Optional.of(""), "");
+    public static final ClusterRecord NONE = new ClusterRecord("", 0, 0, 0, List.of(), "", "");
 
     public ClusterRecord {
         managers = List.copyOf(managers);
@@ -37,12 +35,12 @@ public record ClusterRecord(String clusterId, long epoch, long index, long leade
     }
 
     public ClusterRecord withCleanedUpNode(String nodeId) {
-        return new ClusterRecord(clusterId, epoch, index, leadershipId, managers, Optional.of(nodeId), refusal);
+        return new ClusterRecord(clusterId, epoch, index, leadershipId, managers, nodeId, refusal);
     }
 
     /** Returns true if the node does not need to check this host for containers of predecessor nodes. */
     public boolean isCleanedUp(String nodeId) {
-        return cleanedUpNode.isEmpty() || cleanedUpNode.get().equals(nodeId);
+        return cleanedUpNode.equals(nodeId);
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.features.ProtoTime;
 import dev.mure.features.SavedLogLimits;
+import dev.mure.node.Directories;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ListSavedLogs;
 import dev.mure.v1.LogContext;
@@ -26,6 +27,7 @@ import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the limits and the searching of saved logs. */
 class SavedLogsTest implements TaskAccess {
@@ -201,6 +204,31 @@ class SavedLogsTest implements TaskAccess {
         assertThat(logs.hasWhole("t")).isTrue();
         assertThat(read(LogPart.newBuilder())).isEqualTo(output);
         assertThat(list(query -> query).getGapsList()).hasSize(attempt == SavedLogs.Attempt.EARLY ? 0 : 1);
+    }
+
+    /** The second directory has those that another release has moved without converting them. */
+    @ParameterizedTest
+    @ValueSource(strings = {"failed-task-logs", "task-logs"})
+    void aLogOfFormat1IsConvertedOnce(String directory) throws Exception {
+        Path old = Files.createDirectories(state.resolve(directory));
+        LogLines end = LogLines.newBuilder()
+                .addLines(LogLine.newBuilder().setAt(second(3)).setText(ByteString.copyFromUtf8("c"))).build();
+        FileTime savedAt = FileTime.from(now.minusSeconds(60));
+        Files.setLastModifiedTime(Files.write(old.resolve("web.t"), end.toByteArray()), savedAt);
+        Files.writeString(old.resolve("web.damaged"), "\n\177");
+
+        close();
+        open();
+        assertThat(logs.hasWhole("t")).isFalse();
+        close();
+        open();
+
+        Path converted = state.resolve("task-logs/web.t.gz");
+        assertThat(Directories.list(state.resolve("task-logs"))).containsExactly(converted);
+        assertThat(Files.getLastModifiedTime(converted)).isEqualTo(savedAt);
+        assertThat(read(LogPart.newBuilder())).containsExactly("c");
+        assertThat(list(query -> query).getLogsList()).containsExactly(SavedLog.newBuilder().setServiceId("web")
+                .setTaskId("t").setFailed(true).setFirstLineAt(second(3)).build());
     }
 
     @Test

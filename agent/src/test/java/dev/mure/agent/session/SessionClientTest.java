@@ -412,7 +412,7 @@ class SessionClientTest {
         TestAgent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dialer,
                 String... join)
                 throws Exception {
-            file = ClusterFile.open(directory);
+            file = ClusterFile.open(directory, "n1");
             outbox = new StatusOutbox(settings.linger());
             registry = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             pushedImages = new PushedImageStore(directory, Optional.of(new FakeImageLoader()));

@@ -23,7 +23,7 @@ class ClusterFileFuzzTest {
         byte[] seed = "cluster=c1\nepoch=3\nindex=17\nmanagers=a:1,b:2\n".getBytes(StandardCharsets.UTF_8);
         Fuzz.allowing(IOException.class).fuzzBytes(List.of(seed), Fuzz.runs() / 4, bytes -> {
             Files.write(directory.resolve("cluster"), bytes);
-            ClusterFile.open(directory).close();
+            ClusterFile.open(directory, "n1").close();
         });
     }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +23,7 @@ class ClusterFileTest {
 
     @Test
     void persistsTheClusterRecord() throws Exception {
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
             file.update(
                     record -> record.withClusterId("c").withAppliedIndex(2, 30, -5)
@@ -33,19 +32,19 @@ class ClusterFileTest {
             assertThat(directory.resolve("cluster"))
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nleadership=-5\nsettled=\n");
         }
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             assertThat(file.record())
-                    .isEqualTo(new ClusterRecord("c", 2, 30, -5, List.of("a:1", "b:2"), Optional.of(""), ""));
+                    .isEqualTo(new ClusterRecord("c", 2, 30, -5, List.of("a:1", "b:2"), "", ""));
         }
     }
 
     /** The state directory may outlive the data directory, which a user empties to join a clone as a new node. */
     @Test
     void aRefusalSurvivesARestartButNotANewNodeId() throws Exception {
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             file.update(record -> record.withRefusal("n1", "p1"));
         }
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             assertThat(file.record().refusedAs("n1")).isEqualTo("p1");
             assertThat(file.record().refusedAs("n2")).isEmpty();
         }
@@ -55,16 +54,16 @@ class ClusterFileTest {
     @Test
     void aFileOfAnOlderVersionCountsAsCleanedUp() throws Exception {
         Files.writeString(directory.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             assertThat(file.record().isCleanedUp("n1")).isTrue();
-            assertThat(file.record().withCleanedUpNode("n1").isCleanedUp("n2")).isFalse();
+            assertThat(file.record().isCleanedUp("n2")).isFalse();
             assertThat(ClusterRecord.NONE.isCleanedUp("n1")).isFalse();
         }
     }
 
     @Test
     void writesChangesWithoutAnExplicitFlush() throws Exception {
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             file.update(record -> record.withAppliedIndex(1, 7, 0));
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
                     () -> assertThat(directory.resolve("cluster")).content().contains("index=7"));
@@ -88,7 +87,7 @@ class ClusterFileTest {
     @Test
     void writesThePositionOfAStartInPlaceUnlessTheLengthChanges() throws Exception {
         Path path = directory.resolve("cluster");
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             List<Object> inodes = new ArrayList<>();
             for (long index = 98; index <= 100; index++) {
                 file.onApplied(assignments(index, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_READY));
@@ -103,7 +102,7 @@ class ClusterFileTest {
 
     @Test
     void anInterruptedAgentStoresItsLastPosition() throws Exception {
-        try (ClusterFile file = ClusterFile.open(directory)) {
+        try (ClusterFile file = ClusterFile.open(directory, "n1")) {
             file.onApplied(assignments(7, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_ASSIGNED));
             assertThat(file.record().index()).isEqualTo(7);
             assertThat(directory.resolve("cluster")).doesNotExist();
@@ -123,7 +122,7 @@ class ClusterFileTest {
     @Test
     void namesACorruptClusterFile() throws Exception {
         Files.writeString(directory.resolve("cluster"), "epoch=x\n");
-        assertThatIOException().isThrownBy(() -> ClusterFile.open(directory))
+        assertThatIOException().isThrownBy(() -> ClusterFile.open(directory, "n1"))
                 .withMessageContaining("cluster is damaged");
     }
 }

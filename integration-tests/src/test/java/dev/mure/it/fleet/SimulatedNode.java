@@ -103,7 +103,7 @@ final class SimulatedNode implements AutoCloseable {
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         NodeDescription description = description();
-        try (ClusterFile cluster = ClusterFile.open(directory.resolve("agent"));
+        try (ClusterFile cluster = ClusterFile.open(directory.resolve("agent"), id);
                 TaskRegistry tasks =
                         new TaskRegistry(id, runtime, _ -> NetworkAttachments.NONE, outbox,
                                 SupervisionSettings.defaults());

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The launch configuration of a task, fixed when the task is prepared and stored in its directory.
@@ -42,29 +41,13 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
 
     private static final Pattern SIGNAL = Pattern.compile("(?:SIG)?([A-Z][A-Z0-9+-]{1,10}|[1-9][0-9]?)");
 
-    /**
-     * The last five components are null in plans written by older agents.
-     */
-    ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
-            String image, List<String> command, Map<String, String> environment, String directory, String stopSignal,
-            @Nullable HealthCheck health, @Nullable List<DirectPort> ports,
-            @Nullable Map<Integer, Integer> endpoints, @Nullable List<String> limits, @Nullable String serviceId) {
-        this.clusterId = clusterId;
-        this.nodeId = nodeId;
-        this.taskId = taskId;
-        this.serviceName = serviceName;
-        this.revision = revision;
-        this.slot = slot;
-        this.image = image;
-        this.command = command;
-        this.environment = environment;
-        this.directory = directory;
-        this.stopSignal = stopSignal;
-        this.health = Objects.requireNonNullElse(health, HealthCheck.NONE);
-        this.ports = Objects.requireNonNullElse(ports, List.of());
-        this.endpoints = Objects.requireNonNullElse(endpoints, Map.of());
-        this.limits = Objects.requireNonNullElse(limits, List.of());
-        this.serviceId = Objects.requireNonNullElse(serviceId, "");
+    /** Completes a stored plan, in which the last five components may be absent. */
+    ProcessPlan {
+        health = Objects.requireNonNullElse(health, HealthCheck.NONE);
+        ports = Objects.requireNonNullElse(ports, List.of());
+        endpoints = Objects.requireNonNullElse(endpoints, Map.of());
+        limits = Objects.requireNonNullElse(limits, List.of());
+        serviceId = Objects.requireNonNullElse(serviceId, "");
     }
 
     /**

@@ -138,15 +138,11 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         DomainCertificate.Builder next = (isOrderSlow() && !advanced
                 ? withProblem(DomainProblem.Kind.FAILED, "the authority has not finished the order yet")
                 : record).toBuilder();
-        if (!record.getOrder().hasPlacedAt()) {
-            // An older release has placed the order.
-            next.getOrderBuilder().setPlacedAt(ProtoTime.toTimestamp(now));
-        }
         return next.setNextAttempt(ProtoTime.toTimestamp(poll)).clearFailedAttempts().build();
     }
 
     private Duration orderAge() {
-        return record.getOrder().hasPlacedAt()
+        return record.hasOrder()
                 ? Duration.between(ProtoTime.toInstant(record.getOrder().getPlacedAt()), now)
                 : Duration.ZERO;
     }

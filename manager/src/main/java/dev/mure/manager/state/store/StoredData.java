@@ -207,6 +207,9 @@ final class StoredData {
             converted.getStackBuilder().getRolloutBuilder()
                     .setFailure(failure(object.getStack().getRollout().getFailure()));
         }
+        if (object.getCertificate().hasOrder() && !object.getCertificate().getOrder().hasPlacedAt()) {
+            converted.getCertificateBuilder().getOrderBuilder().setPlacedAt(object.getMeta().getUpdatedAt());
+        }
         if (object.hasVolumeBackups()) {
             converted.setVolumeBackups(backups(object.getVolumeBackups()));
         }

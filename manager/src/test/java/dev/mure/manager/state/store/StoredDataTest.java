@@ -104,6 +104,11 @@ class StoredDataTest {
                 new Case("failed update", "rollout { failure { " + OOM + " %s } }", "", OOM_CODE),
                 new Case("failed deployment", "named { stack { rollout { failure { " + OOM + " %s } } } }", "",
                         OOM_CODE),
+                new Case("certificate order",
+                        "named { meta { updated_at { seconds: 9 } } certificate { order { %s } } }",
+                        "", "placed_at { seconds: 9 }"),
+                Case.unchanged("order with a time", "named { certificate { order { placed_at { seconds: 3 } } } }"),
+                Case.unchanged("no order", "named { certificate {} }"),
                 new Case("ended backup policy", locations + "} }", "", "ended_policy { destinations { s3: 'a' } }"),
                 Case.unchanged("current backup policy", locations + "policy {} } }"),
                 Case.unchanged("no backups", "named { volume_backups {} }"));

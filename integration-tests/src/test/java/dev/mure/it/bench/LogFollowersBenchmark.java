@@ -6,9 +6,9 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.mure.client.transport.ConnectCall;
 import dev.mure.it.CommandLineOptions;
-import dev.mure.it.Specs;
 import dev.mure.it.cluster.ProcessMemory;
-import dev.mure.it.cluster.TestImages;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -23,13 +23,15 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Measures the memory that a manager and an agent need for log followers. The service logs 300 KB per second, each
- * follower starts at the first line, and half of the followers never read.
+ * follower starts at the first line, and half of the followers never read. Requires root.
  */
 final class LogFollowersBenchmark implements Benchmark {
 
     /** Amount of log that is already available when a measured follower starts. */
     private static final long BACKLOG_BYTES = 4 << 20;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final String WRITER =
+            "while :; do /bin/busybox yes $(printf %099d 0) | /bin/busybox head -n 300; /bin/busybox sleep 0.1; done";
 
     @Override
     public List<String> options() {
@@ -42,10 +44,13 @@ final class LogFollowersBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "memory for followers of `service logs`, half of which read nothing, in MB");
         json.addProperty("followers", count);
-        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
-            TestImages.addTo(cluster);
+        try (DockerEngine engine = DockerEngine.start();
+                ClusterHarness cluster =
+                        ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Docker(engine.socket()))) {
+            HostImages.createBusybox(engine.api());
             ManagerNode manager = cluster.awaitLeader();
-            cluster.control().create(Specs.service("talk", "talking:1", 1));
+            cluster.cli().run("service", "create", "--name", "talk", "--no-resolve-image", "--stop-signal", "KILL",
+                    "bb:1", "/bin/busybox", "sh", "-c", WRITER).succeeded();
             List<ConnectCall> followers = new ArrayList<>();
             AtomicLong bytesRead = new AtomicLong();
             try {

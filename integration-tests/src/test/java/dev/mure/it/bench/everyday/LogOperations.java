@@ -84,7 +84,8 @@ final class LogOperations {
         longReport.add(name, withEngine(service, ""));
         String command = "{ timeout " + (20 + lines / 15_000) + " " + docker(RealSwarm.MANAGER) + " service logs "
                 + service.name + " || true; } >" + output;
-        longReport.add(name + "_on_swarm", new Contest().addOnce("swarm", () -> swarmMeter.run(command)));
+        new Report(report.sizes(), 0, report.json()).add(name + "_on_swarm",
+                new Contest().add("swarm", () -> swarmMeter.run(command)));
         report.json().addProperty(name + "_printed_by_swarm", type("wc -l <" + output));
     }
 

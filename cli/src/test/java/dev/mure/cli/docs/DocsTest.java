@@ -89,9 +89,8 @@ class DocsTest {
     void anIndexLinksToEveryPage() {
         List<Path> linked = Stream.of(INDEX, REFERENCE.resolve("README.md")).flatMap(index -> Markdown.read(index)
                 .links().stream().map(link -> index.resolveSibling(link.replaceFirst("#.*", "")))).toList();
-        // docs/architecture.md is only the former location of the architecture page.
         assertThat(handwrittenPages()).filteredOn(page -> page.startsWith(DOCS) && !linked.contains(page))
-                .containsExactly(INDEX, DOCS.resolve("architecture.md"));
+                .containsExactly(INDEX);
     }
 
     @ParameterizedTest

@@ -53,7 +53,7 @@ class HelpCommandTest {
         HelpTopics topics = new HelpTopics(Optional.of(Path.of("../docs")));
 
         assertThat(topics.names()).contains("guide").doesNotContain("README");
-        assertThat(topics.resolveLink("architecture", "README.md#develop")).isEqualTo("../docs/README.md");
+        assertThat(topics.resolveLink("guide", "README.md#develop")).isEqualTo("../docs/README.md");
     }
 
     @Test

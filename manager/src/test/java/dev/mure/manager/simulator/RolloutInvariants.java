@@ -62,7 +62,7 @@ final class RolloutInvariants {
         boolean sameRollout = previous.getToRevision() == rollout.getToRevision()
                 && previous.getStartedClockMillis() == rollout.getStartedClockMillis();
         if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()
-                && !returnsToItsShareStage(previous, rollout)) {
+                && !returnsToItsShareStage(previous, rollout) && !repeatsLostStage(after, previous, rollout)) {
             checkDeadlineReset(before, after, previous, rollout);
         }
     }
@@ -219,7 +219,8 @@ final class RolloutInvariants {
                     monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()),
                     "a pause changes by itself", previous, rollout);
             Invariant.PAUSE_HOLDS.check(
-                    state != RolloutState.ROLLOUT_STATE_UPDATING || returnsToItsShareStage(previous, rollout),
+                    state != RolloutState.ROLLOUT_STATE_UPDATING || returnsToItsShareStage(previous, rollout)
+                            || (monitored && repeatsLostStage(after, previous, rollout)),
                     "an update resumes by itself", previous);
         }
         boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
@@ -250,6 +251,18 @@ final class RolloutInvariants {
         return previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                 && ObservedRollouts.hasSharesAhead(previous)
                 && rollout.getPassedShares() == previous.getPassedShares() && !rollout.getPromoted();
+    }
+
+    /** True if a rollout begins a stage by number of slots again, because none of that stage's tasks runs any more. */
+    private static boolean repeatsLostStage(ClusterState after, Rollout previous, Rollout rollout) {
+        Set<Integer> lost = previous.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0)
+                .map(SlotProgress::getSlot).collect(Collectors.toSet());
+        return !lost.isEmpty() && !rollout.getPromoted() && rollout.getReleasedSlots() == previous.getReleasedSlots()
+                && (rollout.getPolicy().hasCanary() || rollout.getPolicy().getPauseAfterCount() > 0)
+                && rollout.getSlotsList().stream()
+                        .noneMatch(slot -> lost.contains(slot.getSlot()) && slot.getStartedClockMillis() > 0)
+                && after.tasksOfService(rollout.getServiceId()).stream().filter(TaskStates::isDesired)
+                        .noneMatch(task -> task.getRevision() == rollout.getToRevision() && TaskStates.isRunning(task));
     }
 
     /**

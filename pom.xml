@@ -360,7 +360,6 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
-        <classifier>cloud</classifier>
       </dependency>
       <dependency>
         <!-- Only for the compiler, which reads the annotations of docker-java's transport. -->

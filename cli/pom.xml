@@ -76,12 +76,10 @@
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
     </dependency>
-    <!-- For layers that are compressed with zstd. This jar has 1 MB, for Linux and Apple silicon; the one for all platforms
-         has over 6 MB. -->
+    <!-- For layers that are compressed with zstd. The smaller jars lack Intel Macs. -->
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-      <classifier>cloud</classifier>
       <scope>runtime</scope>
     </dependency>
     <!-- Last, because its cryptography library is a large jar and the JVM opens jars lazily, in class path order. -->

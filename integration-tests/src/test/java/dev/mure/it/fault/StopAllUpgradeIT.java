@@ -15,6 +15,7 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import java.time.Duration;
 import java.util.List;
@@ -82,7 +83,9 @@ class StopAllUpgradeIT {
         await("no problem is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> mure.run("explain", "--check").succeeded());
         assertThat(cluster.taskProcesses()).isEqualTo(processes);
-        cluster.cli(older).run("service", "update", "--image", "redis:3.0.7", "web").succeeded();
+        // Detached, because the first baseline's CLI sees a message of a stream only once the next has begun.
+        cluster.cli(older).run("service", "update", "--detach", "--image", "redis:3.0.7", "web").succeeded();
+        web.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         web.assertEachSlotReplacedOnce(tasks, 2);
         ObservedService.assertProcessesMatchState(cluster);
     }

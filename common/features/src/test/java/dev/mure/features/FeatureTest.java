@@ -12,7 +12,7 @@ class FeatureTest {
     @ParameterizedTest
     @EnumSource
     void isSupportedFromItsLevel(Feature feature) {
-        assertThat(feature.level()).isBetween(2, FeatureLevel.CURRENT);
+        assertThat(feature.level()).isBetween(FeatureLevel.MINIMUM + 1, FeatureLevel.CURRENT);
         for (int level = 0; level <= FeatureLevel.CURRENT; level++) {
             assertThat(feature.isSupportedBy(NodeDescription.newBuilder().setFeatureLevel(level).build()))
                     .isEqualTo(feature.isSupportedBy(ManagerRole.newBuilder().setFeatureLevel(level).build()))

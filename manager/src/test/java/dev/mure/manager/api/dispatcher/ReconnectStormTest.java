@@ -2,6 +2,7 @@ package dev.mure.manager.api.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.node.ReconnectStorm;
 import dev.mure.manager.state.store.NodeSessions;
@@ -214,7 +215,8 @@ class ReconnectStormTest {
 
     private static Mutation.Builder opening(Agent agent) {
         return Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(agent.nodeId)
-                .setSessionId(agent.nodeId + "-" + agent.attempts).setManagerId(agent.manager));
+                .setSessionId(agent.nodeId + "-" + agent.attempts).setManagerId(agent.manager)
+                .setDescription(NodeMutations.agent()));
     }
 
     private void commit(List<Mutation.Builder> mutations) {

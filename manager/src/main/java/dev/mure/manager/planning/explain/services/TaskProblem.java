@@ -18,7 +18,6 @@ import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
-import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -203,11 +202,8 @@ public final class TaskProblem {
         if (ports.isEmpty() || agent.isEmpty() || !TaskStates.isRunning(task)) {
             return "";
         }
-        if (agent.get().getTrafficAddress().isEmpty()) {
-            return "gets no connections from published ports: its node runs an older agent";
-        }
-        return CompatiblePorts.of(agent.get(), ports).size() < ports.size()
-                ? "gets no datagrams from published ports: its node runs an older agent"
+        return agent.get().getTrafficAddress().isEmpty()
+                ? "gets no connections from published ports: its node runs an older agent"
                 : "";
     }
 

@@ -70,7 +70,7 @@ public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration abs
                 RotateRootResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 
-    /** A node of an older version would not trust any certificate issued by the new root. */
+    /** A node that never reports its root may be too old to trust any certificate issued by the new one. */
     private static void requireRotationSupport(ClusterState state) throws RejectedException {
         Optional<Node> unconfirmed = state.nodes()
                 .stream()

@@ -3,7 +3,6 @@ package dev.mure.manager;
 import dev.mure.features.BuildTime;
 import dev.mure.manager.lifecycle.join.ManagerEnrolment;
 import dev.mure.manager.lifecycle.start.LastStart;
-import dev.mure.manager.lifecycle.start.ListeningPorts;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.replication.encryption.KeyFile;
@@ -19,6 +18,9 @@ import dev.mure.node.StandbyFile;
 import dev.mure.trust.CredentialFile;
 import dev.mure.v1.Node;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -49,7 +51,7 @@ record ManagerDirectory(DataDirectory data, String nodeId, RaftSettings raft, Se
             if (!options.init() && !options.standby() && options.join().isEmpty()) {
                 throw ManagerEnrolment.noClusterError(options.dataDir());
             }
-            ListeningPorts.requireFree(options);
+            requireFreePorts(options);
         }
         DataDirectory data = DataDirectory.open(options.dataDir());
         NativeLibraryDirectory.configure(data.path());
@@ -66,7 +68,7 @@ record ManagerDirectory(DataDirectory data, String nodeId, RaftSettings raft, Se
         }
         // A standby does not listen until it is promoted.
         if (!fresh && !options.standby() && !standby.read().demoted()) {
-            ListeningPorts.requireFree(options);
+            requireFreePorts(options);
         }
         long free = Files.getFileStore(data.path()).getUsableSpace();
         if (free < MIN_FREE_BYTES) {
@@ -124,6 +126,35 @@ record ManagerDirectory(DataDirectory data, String nodeId, RaftSettings raft, Se
             data.restoreOwnership();
         } catch (IOException e) {
             log.warn("Failed to restore ownership; some files in {} now belong to root: {}", data.path(), e.toString());
+        }
+    }
+
+    /**
+     * Binds each listen port briefly, before anything is created or changed.
+     *
+     * @throws StartupException for the first port that is unavailable
+     */
+    private static void requireFreePorts(ManagerOptions options) throws StartupException {
+        requireFreePort(options.bindHost(), "--grpc-port", options.grpcPort());
+        requireFreePort(options.bindHost(), "--raft-port", options.raftPort());
+        if (options.httpPort().isPresent()) {
+            requireFreePort(options.bindHost(), "--http-port", options.httpPort().get());
+        }
+    }
+
+    private static void requireFreePort(String host, String option, int port) throws StartupException {
+        InetSocketAddress address = new InetSocketAddress(host, port);
+        if (address.isUnresolved()) {
+            throw new StartupException("can't listen on " + host + ": unknown host or address on this machine");
+        }
+        try (ServerSocketChannel channel = ServerSocketChannel.open()) {
+            // Ignore the TIME_WAIT sockets of a manager that has just exited.
+            channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            channel.bind(address);
+        } catch (IOException e) {
+            throw new StartupException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
+                    + "): stop the process that uses it, perhaps another manager, or choose another port with "
+                    + option);
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.compose.yaml.ErrorCollector;
 import dev.mure.compose.yaml.YamlValue;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -80,7 +82,7 @@ final class ServiceWriter {
 
     private YamlValue withFlagKeys(YamlValue service) {
         Optional<ServiceSpec> expected = readBack(service, new ErrorCollector());
-        YamlValue written = new FlagKeyWriter(flagKeys).write(spec);
+        YamlValue written = writeFlagKeys();
         Map<String, List<FlagKeys.Key>> keysByScope = flagKeys.keys().stream().filter(key -> written.has(key.name()))
                 .collect(Collectors.groupingBy(flagKeys::scope, LinkedHashMap::new, Collectors.toList()));
         YamlValue extension = service.get(MureExtension.KEY);
@@ -98,6 +100,37 @@ final class ServiceWriter {
             }
         }
         return service.withUnlessEmpty(MureExtension.KEY, extension);
+    }
+
+    /** Returns a mapping of the flag keys whose fields are set in the spec. */
+    private YamlValue writeFlagKeys() {
+        YamlValue written = YamlValue.of(Map.of());
+        for (FlagKeys.Key key : flagKeys.keys()) {
+            written = written.withUnlessEmpty(key.name(), writeFlagKey(key, spec));
+        }
+        return written;
+    }
+
+    private static YamlValue writeFlagKey(FlagKeys.Key key, Message message) {
+        Object value = message;
+        FieldDescriptor field = null;
+        for (String name : key.field().split("\\.", -1)) {
+            Message parent = (Message) value;
+            field = parent.getDescriptorForType().findFieldByName(name);
+            if (!field.isRepeated() && !parent.hasField(field)) {
+                return YamlValue.NULL;
+            }
+            value = parent.getField(field);
+        }
+        Function<Object, String> formatter = key.formatter();
+        if (formatter == null) {
+            return FieldValues.write(value, Objects.requireNonNull(field));
+        }
+        List<?> elements = value instanceof List<?> list && key.kind() != FlagKeys.Kind.TEXT ? list : List.of(value);
+        List<YamlValue> items = elements.stream().map(formatter).filter(text -> !text.isEmpty())
+                .map(text -> text.matches("[1-9][0-9]*") ? YamlValue.NULL.withUnquoted(text) : YamlValue.of(text))
+                .toList();
+        return items.size() == 1 ? items.getFirst() : YamlValue.of(items);
     }
 
     /** Returns the spec that the YAML expresses; empty if it has errors. */

@@ -7,7 +7,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.PortConfig;
-import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
@@ -62,15 +61,6 @@ public final class DockerText {
         };
     }
 
-    public static String of(RestartPolicy.Condition condition) {
-        return switch (condition) {
-            case NONE -> "none";
-            case ON_FAILURE -> "on-failure";
-            case ANY, CONDITION_UNSPECIFIED -> "any";
-            case UNRECOGNIZED -> "unknown";
-        };
-    }
-
     public static String of(NodeState state) {
         return switch (state) {
             case NODE_STATE_READY -> "ready";
@@ -101,13 +91,6 @@ public final class DockerText {
         return switch (protocol) {
             case TCP, PROTOCOL_UNSPECIFIED -> "tcp";
             case UDP -> "udp";
-            case UNRECOGNIZED -> "unknown";
-        };
-    }
-
-    public static String of(PortConfig.PublishMode mode) {
-        return switch (mode) {
-            case HOST, PUBLISH_MODE_UNSPECIFIED -> "host";
             case UNRECOGNIZED -> "unknown";
         };
     }

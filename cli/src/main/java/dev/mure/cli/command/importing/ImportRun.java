@@ -10,15 +10,21 @@ import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.command.plan.PlanFlags;
 import dev.mure.cli.command.service.flags.ImageFlags;
+import dev.mure.cli.format.Table;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
+import dev.mure.docker.PortEntry;
+import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.node.registry.RegistryName;
+import dev.mure.v1.PortConfig;
 import dev.mure.v1.RegistryLogin;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 
 /** One run of {@code mure import}: prints the plan and, unless it is blocked, executes its steps. */
 final class ImportRun {
@@ -107,7 +113,7 @@ final class ImportRun {
     /** Prints the plan and its findings, and aborts the run if there are blockers. */
     private void reportPlan(List<List<ServiceMove>> steps, PlanFindings findings) {
         boolean forced = invocation.flags().isSet("--force");
-        invocation.out().append(ImportPlanText.of(swarm, steps, findings.notes(forced))).flush();
+        invocation.out().append(formatPlan(steps, findings.notes(forced))).flush();
         List<String> blockers = findings.blockers(forced);
         invocation.warn(blockers);
         if (!blockers.isEmpty()) {
@@ -124,7 +130,7 @@ final class ImportRun {
             invocation.err().flush();
         })) {
             for (int i = 0; i < steps.size(); i++) {
-                invocation.out().append(ImportPlanText.heading(i + 1, steps.size(), steps.get(i)));
+                invocation.out().append(formatHeading(i + 1, steps.size(), steps.get(i)));
                 step.accept(i);
             }
         }
@@ -151,5 +157,40 @@ final class ImportRun {
                     e.getMessage() + "; resume the rollback with: "
                             + swarm.rollbackCommand(moves.getFirst().service()));
         }
+    }
+
+    /** Returns a table with one row per service, followed by the reason for each multi-service step, and the notes. */
+    private String formatPlan(List<List<ServiceMove>> steps, List<String> notes) {
+        Table table = new Table().row("STEP", "SERVICE", "TASKS", "NODES", "PORTS", "VOLUMES");
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < steps.size(); i++) {
+            List<ServiceMove> step = steps.get(i);
+            for (ServiceMove move : step) {
+                table.row(Integer.toString(i + 1), move.service().name(), Integer.toString(move.nodeIds().size()),
+                        move.nodeNames(),
+                        formatPorts(move), String.join(", ", move.volumes()));
+            }
+            if (step.size() > 1) {
+                lines.add("step " + (i + 1) + " moves these together, because networks can't span the swarm and Mure: "
+                        + swarm.overlaysOf(ServiceMove.services(step)).stream().map(SwarmNetwork::name)
+                                .collect(Collectors.joining(", ")));
+            }
+        }
+        lines.addAll(notes);
+        return (steps.isEmpty() ? "" : table.print() + '\n')
+                + lines.stream().map(line -> "- " + line + '\n').collect(Collectors.joining())
+                + (lines.isEmpty() ? "" : "\n");
+    }
+
+    /** Returns the heading printed above the progress of a step. */
+    private static String formatHeading(int number, int steps, List<ServiceMove> moves) {
+        return "step " + number + " of " + steps + ": "
+                + moves.stream().map(move -> move.service().name()).collect(Collectors.joining(", ")) + '\n';
+    }
+
+    private static String formatPorts(ServiceMove move) {
+        return PortEntry.of(move.service().spec()).stream().filter(port -> port.published() != 0)
+                .map(port -> port.published() + (port.protocol() == PortConfig.Protocol.UDP ? "/udp" : ""))
+                .collect(Collectors.joining(", "));
     }
 }

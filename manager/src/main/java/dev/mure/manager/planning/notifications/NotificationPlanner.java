@@ -14,6 +14,7 @@ import dev.mure.v1.Event;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Notification;
 import dev.mure.v1.NotificationLedger;
 import dev.mure.v1.ScheduledRun;
@@ -165,7 +166,7 @@ public final class NotificationPlanner {
     }
 
     private Explanation withRemoval(Explanation resolved) {
-        return RemovedSubjects.describe(state, resolved)
+        return describeRemoval(state, resolved)
                 .map(removal -> resolved.toBuilder().clearDetails().addDetails("it ended because " + removal)
                         .addAllDetails(resolved.getDetailsList()).build())
                 .orElse(resolved);
@@ -185,7 +186,7 @@ public final class NotificationPlanner {
                 .setSummary(contents.size() + " " + noun).setUrgency(Urgency.URGENCY_NOTE);
         for (Explanation content : contents) {
             Optional<String> removal =
-                    kind == Notification.Kind.RESOLVED ? RemovedSubjects.describe(state, content) : Optional.empty();
+                    kind == Notification.Kind.RESOLVED ? describeRemoval(state, content) : Optional.empty();
             digest.addDetails(removal.orElse(NotificationText.headline(content)))
                     .setUrgencyValue(Math.min(digest.getUrgencyValue(), content.getUrgencyValue()));
         }
@@ -193,5 +194,24 @@ public final class NotificationPlanner {
             digest.setStep("see the causes and their next steps").setCommand("mure explain");
         }
         return digest.build();
+    }
+
+    /**
+     * Returns, for example, {@code node n4 was removed}, because a reader would otherwise take the end of the problem
+     * for a recovery; empty if what had the problem still exists.
+     */
+    private static Optional<String> describeRemoval(ClusterState state, Explanation problem) {
+        Optional<String> volume = ProblemKeys.volumeOfBackup(problem.getKey());
+        if (volume.isPresent() && state.objectNamed(KindCase.VOLUME, volume.get()).isEmpty()) {
+            return Optional.of("volume " + volume.get() + " was removed");
+        }
+        String id = problem.getId();
+        boolean removed = switch (problem.getSubject()) {
+            case NODE -> state.node(id).isEmpty();
+            case SERVICE -> state.service(id).filter(service -> !service.getRemoved()).isEmpty();
+            case STACK -> state.object(id).filter(stack -> !stack.getStack().getRemoved()).isEmpty();
+            case CLUSTER, TASK, UNRECOGNIZED -> false;
+        };
+        return removed ? Optional.of(NotificationText.subject(problem) + " was removed") : Optional.empty();
     }
 }

@@ -10,6 +10,9 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.storage.location.LocalVolumes;
+import dev.mure.manager.planning.storage.location.VolumeRecords;
+import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -36,7 +39,7 @@ import java.util.stream.Collectors;
  * the limits of an update.
  *
  * <p>The slot of a node that is down is kept, because it cannot be replaced elsewhere. So is the slot of a job that has
- * started, and for a while that of a drained node; see {@link DrainOrder}.
+ * started, and for a while that of a drained node; see {@link #waitsForOthers}.
  */
 public final class GlobalPlanner implements Planner {
 
@@ -100,7 +103,7 @@ public final class GlobalPlanner implements Planner {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
                     || (state.node(nodeId).filter(node -> mayKeepSlot(selector, node))
-                            .filter(node -> !isDrained(node) || DrainOrder.waitsForOthers(state, slot)).isEmpty()
+                            .filter(node -> !isDrained(node) || waitsForOthers(state, slot)).isEmpty()
                             && !isKeptForJob(state, service, slot));
         }).toList();
         boolean mayCreateTasks = ScheduledRuns.mayCreateTasks(state, service);
@@ -181,5 +184,38 @@ public final class GlobalPlanner implements Planner {
     private static boolean mayGetSlot(NodeSelector selector, Node node) {
         return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription() && NodeConditions.isActive(node)
                 && selector.check(node).isEmpty();
+    }
+
+    /**
+     * True if the slot stays on a drained node until the node's other tasks have stopped, because its task may ship
+     * their logs. It needs a running task, because none starts on a drained node.
+     */
+    private static boolean waitsForOthers(ClusterState state, Slot slot) {
+        for (Task task : slot.desiredTasks()) {
+            if (isGlobal(state, task) && TaskStates.isRunning(task) && EffectiveTaskState.fillsSlot(state, task)) {
+                return state.tasksOnNode(task.getNodeId()).stream().anyMatch(other -> stopsFirst(state, other))
+                        && !sharesVolumeWithReplica(state, task);
+            }
+        }
+        return false;
+    }
+
+    private static boolean isGlobal(ClusterState state, Task task) {
+        return state.service(task.getServiceId()).filter(service -> service.hasGlobal() && !service.hasJob())
+                .isPresent();
+    }
+
+    /** A task that is gated does not count, because it may be waiting for the global task's data. */
+    private static boolean stopsFirst(ClusterState state, Task task) {
+        return TaskStates.occupiesNode(task) && task.getDesired().getState() != TaskState.TASK_STATE_READY
+                && !isGlobal(state, task);
+    }
+
+    /** A volume cannot move while a global task uses it, so that the replica could not leave with its data. */
+    private static boolean sharesVolumeWithReplica(ClusterState state, Task task) {
+        return LocalVolumes.of(state, task).stream()
+                .flatMap(volume -> VolumeRecords.holder(state, volume, task.getNodeId()).stream())
+                .flatMap(VolumeRecords::users).flatMap(slot -> state.service(slot.getServiceId()).stream())
+                .anyMatch(service -> !service.hasGlobal());
     }
 }

@@ -16,13 +16,16 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RequestShare;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteNetwork;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskNameServers;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -56,7 +59,7 @@ public final class ServiceRoutes {
                 .addAllPorts(ImportPhases.awaitsCutover(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllDomains(ServiceDomain.servedBy(state, service))
                 .addAllNetworks(networks)
-                .addAllNameServers(NameServerRoutes.of(state, service));
+                .addAllNameServers(nameServers(state, service));
         TaskTargets targets = new TaskTargets(state, service);
         Function<Task, String> hostnames = hostnames(state, service);
         boolean hasLiveTasks = false;
@@ -211,5 +214,27 @@ public final class ServiceRoutes {
         private static Optional<RequestShare> share(long revision, double fraction) {
             return Optional.of(RequestShare.newBuilder().setRevision(revision).setFraction(fraction).build());
         }
+    }
+
+    /**
+     * Tells every node which name servers the tasks have chosen. Includes the replaced tasks of a node that is down,
+     * because they run on if only its agent is gone.
+     */
+    private static List<TaskNameServers> nameServers(ClusterState state, Service service) {
+        List<TaskNameServers> routes = new ArrayList<>();
+        for (Revision revision : state.revisionsOf(service.getId())) {
+            List<String> servers = revision.getTask().getContainer().getDns().getNameserversList();
+            List<String> addresses = servers.isEmpty() ? List.of() : taskAddresses(state, service, revision);
+            if (!addresses.isEmpty()) {
+                routes.add(TaskNameServers.newBuilder().addAllServers(servers).addAllTaskAddresses(addresses).build());
+            }
+        }
+        return routes;
+    }
+
+    private static List<String> taskAddresses(ClusterState state, Service service, Revision revision) {
+        return state.tasksOfService(service.getId()).stream()
+                .filter(task -> task.getRevision() == revision.getNumber() && !TaskStates.isTerminal(task))
+                .flatMap(task -> task.getAddressesList().stream()).map(NetworkAddress::getAddress).toList();
     }
 }

@@ -10,12 +10,22 @@ import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.RegistryEndpoints.Endpoint;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
+import dev.mure.trust.SystemTrust;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImagePlatform;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLSocketFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +33,9 @@ import org.slf4j.LoggerFactory;
 public final class ImageInspector {
 
     private static final Logger log = LoggerFactory.getLogger(ImageInspector.class);
+
+    /** Has a directory of {@code *.crt} files per registry. */
+    private static final Path ENGINE_CERTIFICATES = Path.of("/etc/docker/certs.d");
 
     private final EngineConnection engine;
     private final ImageDigests digests;
@@ -115,7 +128,7 @@ public final class ImageInspector {
                 try {
                     return Optional.of(new RegistryClient(endpoint.url(), image,
                             access.login().filter(_ -> endpoint.sendLogin()),
-                            RegistryTrust.SYSTEM.socketFactory(endpoint.url().getAuthority()), timeout).fetchDetails());
+                            socketFactory(endpoint.url().getAuthority()), timeout).fetchDetails());
                 } catch (IOException e) {
                     reason = e.toString();
                 }
@@ -124,6 +137,27 @@ public final class ImageInspector {
             reason = e.toString();
         }
         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.REGISTRY, reason);
+    }
+
+    /** Trusts the CAs that the engine trusts for a registry, in addition to the host's. */
+    private static SSLSocketFactory socketFactory(String registry) throws IOException {
+        List<Path> files = new ArrayList<>();
+        if (Files.isDirectory(ENGINE_CERTIFICATES.resolve(registry))) {
+            try (DirectoryStream<Path> certificates =
+                    Files.newDirectoryStream(ENGINE_CERTIFICATES.resolve(registry), "*.crt")) {
+                certificates.forEach(files::add);
+            }
+        }
+        files.removeIf(file -> !Files.isReadable(file));
+        List<Certificate> roots = new ArrayList<>(SystemTrust.LOCAL.roots());
+        for (Path file : files) {
+            try (InputStream in = Files.newInputStream(file)) {
+                roots.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
+            } catch (GeneralSecurityException e) {
+                throw new IOException("can't load the certificates for " + registry + ": " + e.getMessage(), e);
+            }
+        }
+        return SystemTrust.contextTrusting(roots).getSocketFactory();
     }
 
     private Optional<JsonObject> get(String path, Duration timeout)

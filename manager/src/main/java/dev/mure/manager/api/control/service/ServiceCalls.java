@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
@@ -15,8 +16,10 @@ import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RestartSlot;
 import dev.mure.manager.operations.service.RollbackService;
+import dev.mure.manager.operations.service.ServicePatch;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
@@ -38,6 +41,7 @@ import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.ListRolloutsRequest;
+import dev.mure.v1.PatchServiceRequest;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.RolloutView;
@@ -59,14 +63,15 @@ import java.util.stream.Collectors;
 /** Handles the Control API calls for services and their revisions, rollouts and tasks. */
 public final class ServiceCalls implements ControlMethods.MethodGroup {
 
+    private final ClusterReads reads;
     private final IdSource ids;
     private final LongSupplier stateClock;
     private final ServiceWatches watches;
     private final ImageResolver images;
+    private final ImageResolver lenientImages;
     private final ExistingDataQuery existingData;
     private final HazardChecks checks;
     private final UpdatePlans plans;
-    private final PatchHandler patches;
 
     /**
      * Creates the handlers.
@@ -77,14 +82,15 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
      */
     public ServiceCalls(Forecaster forecaster, ClusterReads reads, IdSource ids, LongSupplier stateClock,
             ServiceWatches watches, AgentQueries agents) {
+        this.reads = reads;
         this.ids = ids;
         this.stateClock = stateClock;
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
+        this.lenientImages = ImageResolver.lenient(reads, agents);
         this.existingData = new ExistingDataQuery(agents, reads::stale);
         this.checks = new HazardChecks(existingData);
         this.plans = new UpdatePlans(forecaster, ids, this::update);
-        this.patches = new PatchHandler(reads, ImageResolver.lenient(reads, agents), checks);
     }
 
     @Override
@@ -103,7 +109,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getUpdateServiceMethod(), request -> ServiceTokens.update(request.getService())
                 .require(request.getPlanToken(), update(images.pin(request))));
         methods.write(ControlGrpc.getPatchServiceMethod(), request -> ServiceTokens.update(request.getService())
-                .require(request.getPlanToken(), patches.decision(request)));
+                .require(request.getPlanToken(), patch(request)));
         methods.unary(ControlGrpc.getPlanUpdateMethod(),
                 request -> plans.plan(images.pin(request.getUpdate()), request.getShowValues()));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
@@ -132,6 +138,23 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     private Decision<UpdateServiceResponse> update(UpdateServiceRequest request)
             throws RejectedException, InterruptedException {
         return checks.of(new UpdateService(request, images.resolve(request)), request.getSpec(), request.hasSent());
+    }
+
+    /**
+     * Translates a patch into an {@link UpdateService}. The patch is applied twice: first to find the image and the
+     * volumes to query, and again in the decision, so that it neither conflicts with a concurrent change nor overwrites
+     * one.
+     */
+    private Decision<UpdateServiceResponse> patch(PatchServiceRequest request)
+            throws RejectedException, InterruptedException {
+        ServicePatch patch = ServicePatch.of(request);
+        ClusterState state = reads.stale();
+        Service queried = ObjectLookup.service(state, request.getService());
+        UpdateServiceRequest pinned = lenientImages.pin(patch.toUpdate(state, queried));
+        ResolvedImage image = IdempotentRequest.isApplied(state, ControlGrpc.getPatchServiceMethod(), request)
+                ? ResolvedImage.NONE
+                : lenientImages.resolve(pinned);
+        return checks.of(patch.decision(queried, pinned.getSpec(), image), pinned.getSpec(), false);
     }
 
     private ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {

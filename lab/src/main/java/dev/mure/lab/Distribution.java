@@ -27,6 +27,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
 
     private static final long TRAINING_TIMEOUT_SECONDS = 600;
     private static final int TRAINING_ATTEMPTS = 3;
+    private static final int CACHE_MISSING_EXIT_CODE = 3;
     private static final String BUNDLED_PROGRAMS = "mure-programs.zip";
     private static final int MIN_JDK_VERSION = 25;
 
@@ -93,7 +94,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
     private Optional<String> train() {
         try {
             Path logFile = Files.createTempFile("mure-aot-cache-", ".log");
-            ProcessBuilder builder = new ProcessBuilder(List.of(launcher.toString(), "aot-cache"))
+            ProcessBuilder builder = new ProcessBuilder(List.of(launcher.toString(), "aot-cache", "--strict"))
                     .redirectErrorStream(true)
                     .redirectOutput(logFile.toFile());
             builder.environment().putAll(environment());
@@ -107,7 +108,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
             }
             String output = Files.readString(logFile);
             Files.delete(logFile);
-            return output.contains("no start-up cache for") ? Optional.of(output) : Optional.empty();
+            return process.exitValue() == CACHE_MISSING_EXIT_CODE ? Optional.of(output) : Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

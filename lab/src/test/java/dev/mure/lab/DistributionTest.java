@@ -2,6 +2,7 @@ package dev.mure.lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.FilenameFilter;
 import java.io.IOException;
@@ -86,6 +87,19 @@ class DistributionTest {
                 .matches(warns ? "mure: the training run above was incomplete.*" : "");
         assertThat(launcher.waitFor()).isZero();
         assertThat(home.resolve("lib").toFile().list((directory, name) -> name.contains(".aot"))).hasSize(3);
+    }
+
+    @Test
+    void aMissingCacheFailsTheLabButNotAnInstaller(@TempDir Path home, @TempDir Path jdk) throws Exception {
+        install(home, jdk);
+        Map<String, String> environment =
+                Map.of("MURE_JAVA_HOME", jdk.toString(), "END_OF_CLIENT", "rm \"$recording\"; exit 1");
+        ProcessBuilder installer = new ProcessBuilder("bin/mure", "aot-cache").directory(home.toFile());
+        installer.environment().putAll(environment);
+
+        assertThat(installer.start().waitFor()).isZero();
+        assertThatThrownBy(() -> Distribution.in(home, environment)).isInstanceOf(LabFailure.class)
+                .hasMessageContaining("no start-up cache for: cli");
     }
 
     @Test

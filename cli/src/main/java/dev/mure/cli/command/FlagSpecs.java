@@ -13,6 +13,9 @@ import picocli.CommandLine.Model.UsageMessageSpec;
  * error messages.
  */
 public final class FlagSpecs {
+    /** Ends the help of a repeatable flag. The help of the flag's key in a compose file has another sentence. */
+    public static final String REPEATABLE = "May be repeated.";
+
     private final CommandSpec spec = CommandSpec.create();
     private String group = "";
 

@@ -94,11 +94,11 @@ public record ListFlags<T>(String shortName, String name, String label, String r
     public void declareForUpdate(FlagSpecs specs) {
         // An element with a key is changed by adding it again.
         specs.list(addFlag(), label, help((removalLabel.equals("KEY") ? "Add or change " : "Add ") + description))
-                .list(removeFlag(), removalLabel, "Remove " + description + ". May be repeated.");
+                .list(removeFlag(), removalLabel, "Remove " + description + ". " + FlagSpecs.REPEATABLE);
     }
 
     private String help(String summary) {
-        return summary + ". " + (hint.isEmpty() ? "" : hint + " ") + "May be repeated.";
+        return summary + ". " + (hint.isEmpty() ? "" : hint + " ") + FlagSpecs.REPEATABLE;
     }
 
     /** Fills the list of a new object. */

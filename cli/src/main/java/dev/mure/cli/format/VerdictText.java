@@ -1,5 +1,6 @@
 package dev.mure.cli.format;
 
+import dev.mure.spec.RequestCountText;
 import dev.mure.v1.TrafficVerdict;
 
 /** Formats the verdict on a new revision's responses. */
@@ -21,7 +22,7 @@ public final class VerdictText {
 
     /** Like {@link #of}, and adds the new revision's requests and errors where the summary has only their shares. */
     public static String withCounts(TrafficVerdict verdict) {
-        String counts = verdict.getNewErrors() + " of " + verdict.getNewRequests() + " requests";
+        String counts = RequestCountText.of(verdict.getNewErrors(), verdict.getNewRequests());
         return verdict.getOutcome() != TrafficVerdict.Outcome.PASSED || verdict.getSummary().contains(counts)
                 ? of(verdict)
                 : of(verdict) + "; it failed " + counts;

@@ -11,7 +11,7 @@ import dev.mure.compose.yaml.YamlReader;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.docker.ImageBuild;
-import dev.mure.spec.SpecProblem;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.EnvFileLine;
 import dev.mure.v1.Mount;
@@ -35,8 +35,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -51,9 +49,6 @@ public final class ComposeProject {
     private static final String PLACEHOLDER_NAME = "STACK";
     /** Stands in for omitted content during validation, which rejects an empty secret or config. */
     private static final ByteString PLACEHOLDER_CONTENT = ByteString.copyFromUtf8("(omitted content)");
-    /** Matches the prefix of a manager's message about a service and, optionally, one of its ports. */
-    private static final Pattern SERVICE_MESSAGE_PREFIX =
-            Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
 
     /**
      * The files to read and their environment.
@@ -370,24 +365,19 @@ public final class ComposeProject {
      * key.
      */
     public String addLocation(String stack, String message) {
-        Matcher matcher = SERVICE_MESSAGE_PREFIX.matcher(message);
-        if (!matcher.lookingAt()) {
+        ServiceMessage parts = ServiceMessage.parse(message).orElse(null);
+        if (parts == null) {
             return message;
         }
-        boolean aboutPort = matcher.group("port") != null;
         SourceLocation location =
                 locators.computeIfAbsent(stack,
                         _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector()), flagKeys))
-                        .locate(new SpecProblem.Location(SpecProblem.Kind.SERVICE, matcher.group("name"),
-                                aboutPort ? "endpoint.ports" : "",
-                                Objects.requireNonNullElse(matcher.group("number"), "")));
+                        .locate(parts.location());
         if (location.equals(SourceLocation.NONE)) {
             return message;
         }
-        return InputQuoting
-                .sanitize(aboutPort
-                        ? location.format(message.substring(matcher.end()))
-                        : location.fileAndLine() + ": " + message);
+        return InputQuoting.sanitize(
+                parts.isAboutPorts() ? location.format(parts.text()) : location.fileAndLine() + ": " + message);
     }
 
     private List<YamlValue> readDocuments(String file, Input input, ReadContext shellContext) {

@@ -22,7 +22,7 @@ public enum BackupSetting {
     TIMEZONE("backup-timezone", "schedule.time_zone", "ZONE",
             "Time zone of the schedule, such as Europe/Berlin (default UTC)."),
     TO("backup-to", "destinations", "DESTINATION", "'cluster' for another node's disk (default), or"
-            + " s3=URL,credentials=SECRET,password=SECRET. May be repeated."),
+            + " s3=URL,credentials=SECRET,password=SECRET."),
     KEEP("backup-keep", "keep", "COUNTS",
             "Snapshots to keep: last, hourly, daily, weekly, monthly (default last=6,daily=7). Manual and scheduled"
                     + " ones are counted apart."),

@@ -56,7 +56,8 @@ public final class PortClaims {
 
     private static Optional<Conflict> conflict(Port port, Map<Port, String> holders, String use) {
         return Optional.ofNullable(holders.get(port)).filter(_ -> port.number() != 0)
-                .map(holder -> new Conflict(port.number(), holder, "port " + port.number() + (port.udp() ? "/udp" : "")
-                        + " is already in use by service " + holder + " as " + use));
+                .map(holder -> new Conflict(port.number(), holder,
+                        ServiceMessage.port(port.number()) + (port.udp() ? "/udp" : "")
+                                + " is already in use by service " + holder + " as " + use));
     }
 }

@@ -43,7 +43,8 @@ record CommandDescription(CommandLine commandLine) {
 
     /** Returns the text after the flags, except for a group, whose text only points to the help of its subcommands. */
     List<String> footer() {
-        return subcommands().isEmpty() ? lines(spec().usageMessage().footer()) : List.of();
+        boolean isGroup = !subcommands().isEmpty() && spec().userObject() == null;
+        return isGroup ? List.of() : lines(spec().usageMessage().footer());
     }
 
     /**

@@ -129,7 +129,7 @@ public record ExtensionTable(String section, String command, CommandSpec declare
 
     /** Rewrites the help of a flag for its key. */
     public String helpOfKey(String help) {
-        return withKeysForFlags(help).replace("May be repeated.", "One value or a list.");
+        return withKeysForFlags(help).replace(FlagSpecs.REPEATABLE, "One value or a list.");
     }
 
     private String withKeysForFlags(String text) {

@@ -17,6 +17,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
 import dev.mure.docker.ImageBuild;
 import dev.mure.node.registry.RegistryName;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
@@ -66,7 +67,7 @@ final class StackDeploy implements Command {
         List<String> unprintedWarnings(List<String> warnings) {
             Set<String> printed = stack.getServicesList().stream().map(StackService::getSpec)
                     .flatMap(spec -> SpecValidation.warnings(spec).stream()
-                            .map(warning -> "service " + spec.getName() + ": " + warning))
+                            .map(warning -> ServiceMessage.about(spec.getName(), warning)))
                     .collect(Collectors.toSet());
             return warnings.stream().filter(warning -> !printed.contains(warning)).map(this::withLocation).toList();
         }

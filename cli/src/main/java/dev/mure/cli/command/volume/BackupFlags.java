@@ -20,7 +20,7 @@ public final class BackupFlags {
     public static FlagSpecs declare(FlagSpecs specs) {
         for (BackupSetting setting : BackupSetting.values()) {
             if (setting.isRepeatable()) {
-                specs.list(flag(setting), setting.label(), setting.description());
+                specs.list(flag(setting), setting.label(), setting.description() + " " + FlagSpecs.REPEATABLE);
             } else {
                 specs.value(flag(setting), setting.label(), setting.description());
             }

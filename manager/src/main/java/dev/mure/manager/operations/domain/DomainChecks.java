@@ -10,6 +10,7 @@ import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.domain.DomainClaims;
 import dev.mure.spec.domain.DomainSyntax;
 import dev.mure.spec.domain.DomainText;
@@ -160,8 +161,8 @@ public final class DomainChecks {
                 .findFirst();
         Optional<HostPort> taken = added.stream().filter(DomainPorts.onNodes(state)::contains).findFirst();
         if (user.isPresent() && taken.isPresent()) {
-            throw invalid("publish: " + DomainPorts.describeUse(taken.get(), user.get())
-                    + ": choose another port, or use a domain instead");
+            throw invalid(ServiceMessage.aboutPorts(DomainPorts.describeUse(taken.get(), user.get())
+                    + ": choose another port, or use a domain instead"));
         }
     }
 

@@ -6,6 +6,7 @@ import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.spec.PortClaims;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Service;
@@ -65,7 +66,7 @@ public final class IngressPorts {
         Optional<String> conflict = ports.findConflict(spec);
         if (conflict.isPresent()) {
             throw new RejectedException(RejectedException.Kind.INVALID,
-                    "publish: " + conflict.get() + ": choose another one");
+                    ServiceMessage.aboutPorts(conflict.get() + ": choose another one"));
         }
         ports.rejectReservedPorts(state, serviceId, spec);
         if (spec.getEndpoint().getPortsCount() == 0) {
@@ -98,8 +99,8 @@ public final class IngressPorts {
                 .findFirst();
         if (claimed.isPresent()) {
             throw new RejectedException(RejectedException.Kind.INVALID,
-                    "publish: port " + claimed.get() + " is reserved by Mure on "
-                            + reserved.get(claimed.get()) + ": choose another one");
+                    ServiceMessage.aboutPorts(ServiceMessage.port(claimed.get()) + " is reserved by Mure on "
+                            + reserved.get(claimed.get()) + ": choose another one"));
         }
     }
 
@@ -139,10 +140,10 @@ public final class IngressPorts {
             if (port.getPublishedPort() == 0) {
                 HostPort free = findFreePort(port.build(), claimed)
                         .orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
-                                "publish: no port from "
+                                ServiceMessage.aboutPorts("no port from "
                                         + MIN_DYNAMIC_PORT + " to " + MAX_DYNAMIC_PORT + " is free for port "
                                         + port.getTargetPort()
-                                        + " of service " + spec.getName() + ": choose one"));
+                                        + " of service " + spec.getName() + ": choose one")));
                 claimed.add(free);
                 port.setPublishedPort(free.number());
             }

@@ -10,6 +10,7 @@ import dev.mure.manager.state.events.BindRecords;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.BindRecord;
 import dev.mure.v1.Mutation;
@@ -138,7 +139,7 @@ public record SurveyedPaths(List<ServiceSpec> specs, List<PathCopy> copies) {
                             .forEach(use -> paths.remove(use.getPath())));
             for (String path : paths) {
                 findRisk(state, found, spec, path).ifPresent(
-                        risk -> warnings.add("service " + spec.getName() + ": bind source " + path + ' ' + risk));
+                        risk -> warnings.add(ServiceMessage.about(spec.getName(), "bind source " + path + ' ' + risk)));
             }
         }
         return List.copyOf(warnings);

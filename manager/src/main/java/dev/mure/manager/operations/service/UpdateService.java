@@ -30,6 +30,7 @@ import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ImageChoice;
@@ -415,8 +416,9 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         }
 
         static String warning(String node) {
-            return "publish: the service's tasks will be replaced, because the running tasks on " + node
-                    + " can't publish a new port without a restart";
+            return ServiceMessage
+                    .aboutPorts("the service's tasks will be replaced, because the running tasks on " + node
+                            + " can't publish a new port without a restart");
         }
     }
 }

@@ -14,6 +14,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.StateTime;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployStackRequest;
@@ -155,7 +156,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
             try {
                 image.getValue().requireUpToDate();
             } catch (RejectedException rejection) {
-                throw rejection.withPrefix("service " + image.getKey());
+                throw rejection.withPrefix(ServiceMessage.subject(image.getKey()));
             }
         }
     }

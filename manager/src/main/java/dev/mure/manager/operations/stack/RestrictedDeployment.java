@@ -20,6 +20,7 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.spec.BackupPolicies;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
@@ -87,7 +88,7 @@ public final class RestrictedDeployment {
         DeployStackResponse shown = deployment.decide(visible, nowMillis).response();
         for (StackChange change : shown.getChangesList()) {
             if (change.getEffect() == StackChange.Effect.REMOVED) {
-                throw DeployPolicy.needsAdmin("service " + change.getName() + ": its removal");
+                throw DeployPolicy.needsAdmin(ServiceMessage.about(change.getName(), "its removal"));
             }
         }
         DecisionResult<DeployStackResponse> result;
@@ -155,7 +156,8 @@ public final class RestrictedDeployment {
             try {
                 allowed.addServices(allowedService(policy, service, dependencies));
             } catch (RejectedException rejection) {
-                throw rejection.withPrefix("service " + ObjectLookup.formatReference(service.getSpec().getName()));
+                throw rejection
+                        .withPrefix(ServiceMessage.subject(ObjectLookup.formatReference(service.getSpec().getName())));
             }
         }
         return request.toBuilder().setStack(allowed).build();

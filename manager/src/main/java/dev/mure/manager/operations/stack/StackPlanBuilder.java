@@ -31,6 +31,7 @@ import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.StackValidation;
 import dev.mure.spec.host.HostAccess;
 import dev.mure.v1.ContainerSpec;
@@ -153,7 +154,8 @@ final class StackPlanBuilder {
                         : planStep(stack, draft, inactive, differences));
                 RawVariables.requireKept(transaction.state(), draft, request.getEnvFileLinesList());
             } catch (RejectedException rejection) {
-                throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
+                throw rejection
+                        .withPrefix(ServiceMessage.subject(ObjectLookup.formatReference(draft.getServiceName())));
             }
         }
         checkStops(planned);
@@ -177,10 +179,10 @@ final class StackPlanBuilder {
         StopsBeforeJobs stops = new StopsBeforeJobs(transaction.state(), steps);
         for (StackStep step : steps) {
             RequestChecks.require(!stops.goesFirst(step) || step.getTakesOverFromCount() == 0,
-                    "service " + step.getServiceName()
-                            + ": must stop before its jobs run, so it cannot wait for a port,"
-                            + " domain or volume of " + String.join(", ", step.getTakesOverFromList())
-                            + ": deploy 'replicas: 0' first, and then the rest");
+                    ServiceMessage.about(step.getServiceName(),
+                            "must stop before its jobs run, so it cannot wait for a port,"
+                                    + " domain or volume of " + String.join(", ", step.getTakesOverFromList())
+                                    + ": deploy 'replicas: 0' first, and then the rest"));
         }
     }
 
@@ -207,7 +209,7 @@ final class StackPlanBuilder {
 
     private void checkOmitted(List<OmittedServices.Conflict> conflicts) throws RejectedException {
         for (OmittedServices.Conflict conflict : conflicts) {
-            String line = "service " + ObjectLookup.formatReference(conflict.service()) + ": " + conflict.message();
+            String line = ServiceMessage.about(ObjectLookup.formatReference(conflict.service()), conflict.message());
             RequestChecks.require(!conflict.fatal(), line);
             warnings.add(line);
         }
@@ -259,11 +261,12 @@ final class StackPlanBuilder {
         try {
             HostAccessCheck.requireApplicable(transaction.state(), service.getSpec());
         } catch (RejectedException rejection) {
-            throw rejection.withPrefix("service " + ObjectLookup.formatReference(service.getSpec().getName()));
+            throw rejection
+                    .withPrefix(ServiceMessage.subject(ObjectLookup.formatReference(service.getSpec().getName())));
         }
         // Restricted now, so that the step does what the plan showed even if host access is enabled before it runs.
         HostAccessPolicy.warning(transaction.state(), service.getSpec())
-                .ifPresent(warning -> warnings.add("service " + service.getSpec().getName() + ": " + warning));
+                .ifPresent(warning -> warnings.add(ServiceMessage.about(service.getSpec().getName(), warning)));
         ServiceSpec spec = HostAccessPolicy.restrict(transaction.state(), service.getSpec()).toBuilder()
                 .clearLabels()
                 .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack))
@@ -359,7 +362,7 @@ final class StackPlanBuilder {
         // A later step may take a protected path over, so only the result of all steps counts.
         List<Mutation> all = dryRun.mutations();
         for (String line : ProtectionWarnings.of(before, all.subList(earlierMutations, all.size()))) {
-            warnings.remove(aboutService(step, line));
+            warnings.remove(ServiceMessage.about(step.getServiceName(), line));
         }
         Releases.change(before, dryRun.state(), step.getServiceName()).ifPresent(change::setRelease);
         return step.setProgress(Progress.WAITING).build();
@@ -428,10 +431,6 @@ final class StackPlanBuilder {
     }
 
     private void warn(StackStep.Builder step, List<String> lines) {
-        lines.forEach(line -> warnings.add(aboutService(step, line)));
-    }
-
-    private static String aboutService(StackStep.Builder step, String line) {
-        return "service " + step.getServiceName() + ": " + line;
+        lines.forEach(line -> warnings.add(ServiceMessage.about(step.getServiceName(), line)));
     }
 }

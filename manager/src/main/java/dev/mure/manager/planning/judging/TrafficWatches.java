@@ -2,6 +2,7 @@ package dev.mure.manager.planning.judging;
 
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.RequestCountText;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.RolloutState;
@@ -169,8 +170,8 @@ public final class TrafficWatches {
                 oldRequests == 0
                         ? ""
                         : ", against " + watch.getOldErrors() + " of " + oldRequests + " before the update";
-        return "revision " + rollout.getToRevision() + " failed " + watch.getErrors() + " of " + requests
-                + (requests == 1 ? " request" : " requests") + fronts + baseline;
+        return "revision " + rollout.getToRevision() + " failed " + RequestCountText.of(watch.getErrors(), requests)
+                + fronts + baseline;
     }
 
     private static TrafficVerdict interimVerdict(RolloutOrBuilder rollout) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.stack;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.Mount;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackStep;
@@ -72,7 +73,8 @@ public final class OmittedServices {
                 boolean ingress = isIngress(next, port) || isIngress(omitted, port);
                 if (ingress || !ResourceHandovers.ports(current).contains(port)) {
                     conflicts.add(new Conflict(next.getName(), ingress,
-                            "publish: port " + port.number() + " is already in use by " + describeOmitted()));
+                            ServiceMessage.aboutPorts(ServiceMessage.port(port.number()) + " is already in use by "
+                                    + describeOmitted())));
                 }
             }
         }

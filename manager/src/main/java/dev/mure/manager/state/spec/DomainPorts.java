@@ -2,6 +2,7 @@ package dev.mure.manager.state.spec;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
@@ -42,7 +43,8 @@ public final class DomainPorts {
     }
 
     public static String describeUse(HostPort port, ServiceDomain user) {
-        return "port " + port.number() + " serves domains, such as " + user.domain().getName() + " of service "
+        return ServiceMessage.port(port.number()) + " serves domains, such as " + user.domain().getName()
+                + " of service "
                 + user.service().getName();
     }
 

@@ -22,6 +22,7 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
@@ -264,7 +265,7 @@ public final class ImageResolver {
             try {
                 return Map.of(name, resolve(state, service, detailsQuery, timeLeft));
             } catch (RejectedException rejection) {
-                throw rejection.withPrefix("service " + ObjectLookup.formatReference(name));
+                throw rejection.withPrefix(ServiceMessage.subject(ObjectLookup.formatReference(name)));
             }
         }).forEach(images::putAll);
         return Collections.unmodifiableMap(images);

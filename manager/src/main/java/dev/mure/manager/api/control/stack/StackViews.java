@@ -25,6 +25,7 @@ import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.stack.steps.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.Domain;
 import dev.mure.v1.ListStackDeploymentsResponse;
 import dev.mure.v1.LostTime;
@@ -126,7 +127,7 @@ public final class StackViews {
             if (step.getProgress() == Progress.DONE) {
                 state.serviceByName(step.getServiceName())
                         .flatMap(service -> HealthCheckCauses.redirectWarning(state, service))
-                        .ifPresent(warning -> view.addWarnings("service " + step.getServiceName() + ": " + warning));
+                        .ifPresent(warning -> view.addWarnings(ServiceMessage.about(step.getServiceName(), warning)));
             }
             if (withoutStep.remove(step.getServiceName()) || ReadySteps.isUnfinished(step)) {
                 StackServiceView.Builder service = stepView(rollout, step);

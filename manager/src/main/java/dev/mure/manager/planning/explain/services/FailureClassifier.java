@@ -35,8 +35,7 @@ public final class FailureClassifier {
                     ProblemKind.ENGINE_RULES_MISSING),
             new Rule("exec format error", ProblemKind.EXEC_FORMAT_ERROR),
             new Rule("exec: \".*\": |executable file not found|exec user process|no command specified",
-                    ProblemKind.COMMAND_MISSING),
-            new Rule("^no such image", ProblemKind.IMAGE_MISSING));
+                    ProblemKind.COMMAND_MISSING));
 
     private FailureClassifier() {}
 

@@ -1,10 +1,13 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.rollout.LaneWait.Rule;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 
 /**
  * Chooses the slots that a rollout updates next, within its parallelism, its delay and its next stage.
@@ -13,8 +16,21 @@ import java.util.function.LongConsumer;
  */
 record Lanes(RoundContext round, LongConsumer wakeAt) {
 
-    /** Returns the slots that get the free lanes. Only running slots wait for the {@link FirstBatch}. */
-    List<SlotTransition> slotsToStart(Probation probation) {
+    /**
+     * The slots that get the free lanes.
+     *
+     * @param refusal the reason why none does, although one is due
+     */
+    record Choice(List<SlotTransition> slots, Optional<LaneWait> refusal) {}
+
+    /**
+     * Chooses the slots to start. Only running slots wait for the {@link FirstBatch}. A refusal names the last rule that
+     * held a slot back, because that slot is the closest to a lane.
+     */
+    Choice choose(ShareStages shares, Probation probation) {
+        if (shares.awaitsOldTask()) {
+            return new Choice(List.of(), Optional.of(new LaneWait(Rule.STAGE)));
+        }
         int occupied = 0;
         long nextFreeAt = Long.MAX_VALUE;
         for (SlotTransition transition : round.transitions()) {
@@ -26,14 +42,15 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
         }
         long free = Math.min(round.policy().lanes() - occupied, slotsUntilNextStage());
         List<SlotTransition> due = dueSlots();
-        due.removeIf(new PrimaryOrder(round)::holds);
-        if (probation.closesLanes()) {
-            // A kept task may use up the budget that the slots on probation need.
-            due.removeIf(slot -> !slot.isKeptUnhealthy()
-                    && round.progress().find(slot.number()).filter(SlotProgress.Builder::getOnProbation).isEmpty());
+        Optional<LaneWait> refusal = Optional.empty();
+        if (due.removeIf(new PrimaryOrder(round)::holds)) {
+            refusal = Optional.of(waitForAllLanes());
         }
-        if (round.timing().isFrozen()) {
-            due.removeIf(SlotTransition::isRunning);
+        if (probation.closesLanes() && due.removeIf(slot -> !mayStartDuringProbation(slot))) {
+            refusal = Optional.of(waitForProbation(probation));
+        }
+        if (round.timing().isFrozen() && due.removeIf(SlotTransition::isRunning)) {
+            refusal = Optional.of(new LaneWait(Rule.HEALTH_CHECK));
         }
         // The slots whose delay is not over are counted as occupied.
         FirstBatch.Places firstBatch = FirstBatch.places(round,
@@ -47,8 +64,53 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
         }
         if (due.size() > chosen.size()) {
             wakeAt.accept(nextFreeAt);
+            boolean allRun = due.stream().allMatch(SlotTransition::isRunning);
+            if (occupied < (allRun ? firstBatch.free() : round.policy().lanes())) {
+                refusal = Optional.of(new LaneWait(Rule.STAGE));
+            } else {
+                refusal = Optional.of(allRun ? waitForAnyLane() : waitUntil(Rule.DELAY, nextFreeAt));
+            }
         }
-        return chosen;
+        return new Choice(chosen, refusal.filter(_ -> chosen.isEmpty()));
+    }
+
+    /** A kept task may use up the budget that the slots on probation need. */
+    private boolean mayStartDuringProbation(SlotTransition slot) {
+        return slot.isKeptUnhealthy()
+                || round.progress().find(slot.number()).filter(SlotProgress.Builder::getOnProbation).isPresent();
+    }
+
+    private LaneWait waitForProbation(Probation probation) {
+        long inProgress =
+                round.transitions().stream().filter(slot -> round.progress().isInProgress(slot.number())).count();
+        if (inProgress >= round.policy().lanes()) {
+            return new LaneWait(Rule.OTHER_SLOTS);
+        }
+        long until = probation.closesLanesUntil();
+        return new LaneWait(Rule.PROBATION, until > round.nowMillis() ? until : 0);
+    }
+
+    private LaneWait waitForAnyLane() {
+        return waitFor(laneHolders().min(Comparator.comparingLong(SlotTimeline::laneFreeAt)));
+    }
+
+    private LaneWait waitForAllLanes() {
+        return waitFor(laneHolders().max(Comparator.comparingLong(SlotTimeline::laneFreeAt)));
+    }
+
+    private Stream<SlotTimeline> laneHolders() {
+        return round.transitions().stream().map(round::timelineOf)
+                .filter(slot -> slot.laneFreeAt() > round.nowMillis());
+    }
+
+    private static LaneWait waitFor(Optional<SlotTimeline> holder) {
+        return holder.map(slot -> waitUntil(slot.phase() == SlotPhase.PROVING ? Rule.FIRST_BATCH : Rule.DELAY,
+                slot.laneFreeAt())).orElse(new LaneWait(Rule.OTHER_SLOTS));
+    }
+
+    /** The time at which a lane is free is unknown while its slot is in progress. */
+    private static LaneWait waitUntil(Rule rule, long freeAt) {
+        return freeAt == SlotTimeline.UNKNOWN ? new LaneWait(Rule.OTHER_SLOTS) : new LaneWait(rule, freeAt);
     }
 
     /**

@@ -200,11 +200,7 @@ final class RolloutRound {
 
     private void startNextSlots(ShareStages shares) {
         Lanes lanes = new Lanes(round, this::wakeAt);
-        if (!shares.awaitsOldTask()) {
-            for (SlotTransition transition : lanes.slotsToStart(probation)) {
-                swaps.start(transition);
-            }
-        }
+        lanes.choose(shares, probation).slots().forEach(swaps::start);
         shares.enforceStartFirst();
         for (SlotTransition transition : round.transitions()) {
             if (transition.serving().isEmpty()) {

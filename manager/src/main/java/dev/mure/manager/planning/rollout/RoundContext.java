@@ -21,6 +21,12 @@ record RoundContext(ClusterState state, Service service, UpdatePolicy policy, Sl
                 new RolloutDraft(rollout, active.finished()), nowMillis);
     }
 
+    /** Returns the inputs that the planner's next step would have. */
+    static RoundContext of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+        ActiveSlots active = ActiveSlots.of(state, service, nowMillis);
+        return of(state, service, rollout, active, SlotTransition.allOf(state, service, active.slots()), nowMillis);
+    }
+
     SlotTimeline timelineOf(SlotTransition transition) {
         return progress.timelineOf(transition, timing);
     }

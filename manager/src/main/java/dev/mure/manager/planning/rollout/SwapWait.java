@@ -13,9 +13,7 @@ public sealed interface SwapWait permits StopGate.Rule, SurgeGate.Rule {
 
     /** Returns the rule that the planner would now find for each outdated slot that waits, by slot number. */
     static Map<Integer, SwapWait> bySlot(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        ActiveSlots active = ActiveSlots.of(state, service, nowMillis);
-        RoundContext round = RoundContext.of(state, service, rollout, active,
-                SlotTransition.allOf(state, service, active.slots()), nowMillis);
+        RoundContext round = RoundContext.of(state, service, rollout, nowMillis);
         StartGate startGate = new StartGate(state);
         StopGate stops = new StopGate(round, new ShareStages(round), round.timing().probation(), startGate);
         SurgeGate surges = new SurgeGate(round, startGate);

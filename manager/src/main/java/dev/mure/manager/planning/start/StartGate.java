@@ -21,6 +21,7 @@ import dev.mure.v1.TaskState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Decides whether a gated task (desired state READY) may start, and issues the permits. The planners act on its
@@ -98,6 +99,12 @@ public final class StartGate {
         return conflicts;
     }
 
+    /** Returns the end of the task's restart delay; empty if that is over, or a restore of its data has lifted it. */
+    public OptionalLong delayedUntil(Task task, long nowMillis) {
+        long end = RestartDelay.endMillis(state, task);
+        return end > nowMillis && !moves.wasRestoredSinceFailure(task) ? OptionalLong.of(end) : OptionalLong.empty();
+    }
+
     /** True if an evicted task's data lets its successor start while it still runs. */
     public boolean allowsOverlap(Task old) {
         return !(Eviction.mustLeaveNode(state, old) && data.isTiedToItsNode(old))
@@ -132,9 +139,9 @@ public final class StartGate {
                 return new Decision.OldTaskStays(other);
             }
         }
-        long delayEnd = RestartDelay.endMillis(state, task);
-        if (delayEnd > nowMillis && !moves.wasRestoredSinceFailure(task)) {
-            return new Decision.Delay(delayEnd);
+        OptionalLong delayEnd = delayedUntil(task, nowMillis);
+        if (delayEnd.isPresent()) {
+            return new Decision.Delay(delayEnd.getAsLong());
         }
         // A lost task may still run, and its node may return at any moment. Whichever task can run first wins, so
         // a successor that can run only on that node waits for it.

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.storage.VolumeResults;
 import dev.mure.manager.planning.storage.location.VolumeDeletions;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -83,9 +86,16 @@ class MoveRecoveryTest {
         web.settleFor(1_000);
         assertThat(web.newest(1).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_READY);
         assertThat(web.newest(1).getRestart().getAttempts()).isZero();
+        assertThat(announcesNextTry()).isTrue();
 
         cluster.restore("data", "n1", "n1", false).runUntil(Phase.COMPLETED);
         assertThat(cluster.started()).isEqualTo("n1");
+        assertThat(announcesNextTry()).isFalse();
+    }
+
+    private boolean announcesNextTry() {
+        return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).all().stream()
+                .anyMatch(Explanation::hasNextTry);
     }
 
     @Test

@@ -6,8 +6,7 @@ import dev.mure.manager.planning.explain.releases.FailingDomains;
 import dev.mure.manager.planning.explain.services.PauseText;
 import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
-import dev.mure.manager.planning.rollout.DisruptionBudget;
-import dev.mure.manager.planning.rollout.SlotPhase;
+import dev.mure.manager.planning.rollout.LaneWait;
 import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.service.RolloutStates;
@@ -20,7 +19,6 @@ import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -57,7 +55,7 @@ public final class RolloutViews {
         SlotTimeline.Rules timing = new SlotTimeline.Rules(state, service, rollout, nowMillis);
         List<SlotView> slots = SlotView.allOf(state, service, rollout, timing, nowMillis);
         RolloutTimelines timelines = new RolloutTimelines(state, rollout, timing, slots, nowMillis);
-        List<WaitEntry> waiting = waitingFor(service, rollout, timing, slots, timelines);
+        List<WaitEntry> waiting = waitingFor(service, rollout, slots, timelines);
         RolloutView.Builder view = RolloutView.newBuilder()
                 .setRollout(rollout)
                 .setServiceName(service.getName())
@@ -114,7 +112,7 @@ public final class RolloutViews {
         List<SlotView> slots = SlotView.allOf(state, service, rollout.get(), timing, nowMillis);
         RolloutTimelines timelines = new RolloutTimelines(state, rollout.get(), timing, slots, nowMillis);
         return brief(OptionalInt.of((int) slots.stream().filter(SlotView::isDone).count()),
-                waitingFor(service, rollout.get(), timing, slots, timelines).stream().findFirst());
+                waitingFor(service, rollout.get(), slots, timelines).stream().findFirst());
     }
 
     private Brief brief(OptionalInt updatedSlots, Optional<WaitEntry> first) {
@@ -142,8 +140,8 @@ public final class RolloutViews {
                 .orElse(entry.condition());
     }
 
-    private List<WaitEntry> waitingFor(Service service, Rollout rollout, SlotTimeline.Rules timing,
-            List<SlotView> slots, RolloutTimelines timelines) {
+    private List<WaitEntry> waitingFor(Service service, Rollout rollout, List<SlotView> slots,
+            RolloutTimelines timelines) {
         List<WaitEntry> entries = new ArrayList<>();
         if (RolloutStates.isPaused(rollout)) {
             entries.add(new WaitEntry(
@@ -154,7 +152,9 @@ public final class RolloutViews {
                     .ifPresent(waiting -> entries.add(new WaitEntry(waiting, Optional.of(slot))));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, timing, slots)),
+            Stream.of(
+                    canary(rollout)
+                            .or(() -> LaneWait.of(state, service, rollout, nowMillis).flatMap(WaitText::nextSlot)),
                     monitoring(service, rollout, slots),
                     progressDeadline(rollout, slots)).flatMap(Optional::stream).map(WaitEntry::new)
                     .forEach(entries::add);
@@ -175,45 +175,6 @@ public final class RolloutViews {
         return until > nowMillis
                 ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all its tasks stay healthy", until))
                 : Optional.empty();
-    }
-
-    /**
-     * Returns the condition that blocks the next slot from starting; empty if no slot is left to start or all lanes are
-     * simply busy.
-     */
-    private Optional<WaitCondition> nextSlotBlocker(Service service, Rollout rollout, SlotTimeline.Rules timing,
-            List<SlotView> slots) {
-        if (slots.stream().noneMatch(SlotView::isPending)) {
-            return Optional.empty();
-        }
-        long inProgress = slots.stream().filter(SlotView::isInProgress).count();
-        long probationEnd = timing.lanesClosedUntil();
-        if (probationEnd > nowMillis && inProgress < lanes(rollout, slots.size())) {
-            return Optional.of(new WaitCondition(Gate.DELAY, WaitText.PROBATION, probationEnd)
-                    .withSuffix(" until the next slot"));
-        }
-        List<WaitCondition> delays = slots.stream().flatMap(slot -> laneWait(slot).stream())
-                .sorted(Comparator.comparingLong(WaitCondition::untilMillis))
-                .toList();
-        if (inProgress + delays.size() >= lanes(rollout, slots.size())) {
-            return delays.stream().findFirst().map(delay -> delay.withSuffix(" until the next slot"));
-        }
-        List<Slot> allSlots = slots.stream().map(SlotView::slot).toList();
-        return inProgress == 0 && service.hasMaxUnavailable()
-                && new DisruptionBudget(state, service, allSlots, nowMillis).remaining() <= 0
-                        ? Optional.of(new WaitCondition(Gate.MAX_UNAVAILABLE,
-                                "max-unavailable: too many slots are out of service to begin another"))
-                        : Optional.empty();
-    }
-
-    /** Returns the condition that still holds the lane of a settled slot. */
-    private Optional<WaitCondition> laneWait(SlotView slot) {
-        SlotPhase phase = slot.timeline().phase();
-        if (phase != SlotPhase.DELAY && phase != SlotPhase.PROVING) {
-            return Optional.empty();
-        }
-        String reason = phase == SlotPhase.DELAY ? "delay" : WaitText.FIRST_BATCH;
-        return Optional.of(new WaitCondition(Gate.DELAY, reason, slot.timeline().phaseEndsAt()));
     }
 
     private Optional<WaitCondition> monitoring(Service service, Rollout rollout, List<SlotView> slots) {
@@ -245,9 +206,5 @@ public final class RolloutViews {
                         ? Optional.of(new WaitCondition(Gate.PROGRESS_DEADLINE, "progress-deadline", until)
                                 .withSuffix(" for a slot to become healthy"))
                         : Optional.empty();
-    }
-
-    private static int lanes(Rollout rollout, int slots) {
-        return DisruptionBudget.lanes(rollout.getPolicy().getParallelism(), slots);
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain.progress;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.explain.services.TaskProblem;
+import dev.mure.manager.planning.rollout.LaneWait;
 import dev.mure.manager.planning.rollout.StopGate;
 import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.rollout.SurgeGate;
@@ -11,7 +12,6 @@ import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.start.StartGate.Decision;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.DelayedStops;
@@ -29,13 +29,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Describes the condition that a slot waits for in a rollout. */
 final class WaitText {
 
-    static final String FIRST_BATCH = "monitoring the first batch";
-    static final String PROBATION = "monitoring after a failure";
-
+    private static final String FIRST_BATCH = "monitoring the first batch";
+    private static final String PROBATION = "monitoring after a failure";
     private static final String AT_MOST = " at most";
 
     private static final long DEADLINE_WARNING_MILLIS = 60_000;
@@ -78,6 +78,17 @@ final class WaitText {
         return task.getStatus().getContainer().hasLastCheck()
                 ? Optional.of(starting(task, " on " + nodeName(task.getNodeId())))
                 : stopWaits.of(slot, nowMillis).map(stop -> waitFor(slot, stop));
+    }
+
+    /** Returns the countdown to the next slot; empty for a wait without one, which the other lines explain. */
+    static Optional<WaitCondition> nextSlot(LaneWait wait) {
+        Optional<String> words = switch (wait.rule()) {
+            case DELAY -> Optional.of("delay");
+            case FIRST_BATCH -> Optional.of(FIRST_BATCH);
+            case PROBATION -> Optional.of(PROBATION).filter(_ -> wait.untilMillis() > 0);
+            case OTHER_SLOTS, HEALTH_CHECK, STAGE -> Optional.empty();
+        };
+        return words.map(text -> new WaitCondition(Gate.DELAY, text, wait.untilMillis(), " until the next slot"));
     }
 
     private WaitCondition inProgress(SlotView slot) {
@@ -236,9 +247,9 @@ final class WaitText {
     private WaitCondition crashLoop(Task task) {
         String loop = TaskProblem.describeCrashLoop(task.getRestart().getInARow());
         String reason = taskProblems.describe(task).isEmpty() ? "" : " (" + taskProblems.describe(task) + ")";
-        long next = RestartDelay.endMillis(state, task);
-        return next > nowMillis
-                ? new WaitCondition(Gate.RETRY, loop + reason + "; waiting to retry", next)
+        OptionalLong next = startGate.delayedUntil(task, nowMillis);
+        return next.isPresent()
+                ? new WaitCondition(Gate.RETRY, loop + reason + "; waiting to retry", next.getAsLong())
                 : new WaitCondition(Gate.RETRY, loop + reason);
     }
 

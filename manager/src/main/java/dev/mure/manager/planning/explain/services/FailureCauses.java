@@ -6,8 +6,8 @@ import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.storage.location.BindLocator;
-import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Action;
 import dev.mure.v1.Revision;
@@ -24,15 +24,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Describes the tasks that failed or terminated on their own. */
-record FailureCauses(ClusterState state, long nowMillis, TaskProblem taskProblems) {
+record FailureCauses(ClusterState state, long nowMillis, StartGate gate, TaskProblem taskProblems) {
 
     /** A task terminated on its own, and {@code next} retries its slot. */
     Cause restarted(Task failed, Task next) {
         Cause cause = failed(failed, next.getRestart().getInARow());
-        long retryAt = RestartDelay.endMillis(state, next);
-        if (retryAt > nowMillis) {
-            cause.setNextTry(Durations.fromMillis(retryAt - nowMillis));
-        }
+        gate.delayedUntil(next, nowMillis).ifPresent(end -> cause.setNextTry(Durations.fromMillis(end - nowMillis)));
         return cause;
     }
 

@@ -55,7 +55,7 @@ public final class SlotCauses {
         this.gate = new StartGate(state);
         this.taskProblems = new TaskProblem(state);
         this.placements = new PlacementCauses(state, nowMillis);
-        this.failures = new FailureCauses(state, nowMillis, taskProblems);
+        this.failures = new FailureCauses(state, nowMillis, gate, taskProblems);
     }
 
     /** Returns the slot's problem; empty if the slot has converged or is converging normally. */

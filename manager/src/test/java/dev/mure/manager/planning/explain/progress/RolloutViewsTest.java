@@ -267,12 +267,11 @@ class RolloutViewsTest {
     }
 
     @Test
-    void waitsForUnavailableSlots() {
+    void unavailableSlotsKeepNoSlotFromALane() {
         service.setMaxUnavailable(Share.newBuilder().setCount(1));
         running(1, OLD);
         task(2, OLD, TaskState.TASK_STATE_STARTING, task -> {});
-        assertThat(waitReasons())
-                .containsExactly("max-unavailable: too many slots are out of service to begin another");
+        assertThat(waitReasons()).isEmpty();
     }
 
     @Test

@@ -68,7 +68,8 @@ final class DataLocalityInvariant {
 
     /** Checks that a replica that has just got its node gets no new copy of a volume that its service has elsewhere. */
     static void checkPlacement(ClusterState before, ClusterState after, Task task) {
-        if (before.service(task.getServiceId()).isEmpty()
+        // A task that the same entry withdraws, as when it cancels a move, is never prepared.
+        if (!TaskStates.isDesired(task) || before.service(task.getServiceId()).isEmpty()
                 || before.revision(task.getServiceId(), task.getRevision()).isEmpty()
                 || !ObservedMounts.sharesVolume(before, task) || !ObservedMounts.sharesVolume(after, task)
                 || ObservedVolumes.awaitsMove(after, task)) {

@@ -16,6 +16,7 @@ import dev.mure.client.transport.ManagerRing;
 import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.client.transport.RpcException;
+import dev.mure.features.Feature;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
@@ -160,10 +161,6 @@ public final class ControlClient {
         return managers.toString();
     }
 
-    public int managerCount() {
-        return managers.size();
-    }
-
     /** Returns the error for a command that has changed nothing and cannot reach a manager. */
     public CommandException unreachable(String reason) {
         return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + reason);
@@ -187,6 +184,11 @@ public final class ControlClient {
     @SuppressWarnings("unchecked") // A message's parser returns that message's type.
     static <R extends Message> R parse(ByteString bytes, R prototype) throws InvalidProtocolBufferException {
         return (R) prototype.getParserForType().parseFrom(bytes);
+    }
+
+    /** True unless the leader is known to lack the feature. */
+    public boolean leaderSupports(Feature feature) {
+        return findOlderManager(feature.level(), ManagerStatus::getLeader).isEmpty();
     }
 
     /** An older leader would silently ignore unknown fields. A newer leader checks the other managers itself. */

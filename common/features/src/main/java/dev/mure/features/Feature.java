@@ -14,6 +14,8 @@ import dev.mure.v1.TaskSpec;
 public enum Feature {
     /** Leaders enforce the quota of the state. */
     STATE_QUOTA(22),
+    /** Leaders compare the configs that a deployer sends, rather than deny them. */
+    CONFIG_COMPARISON(22),
     /** Leaders check the token of a plan. */
     PLAN_TOKENS(22),
     /** Agents copy the volumes of a group in one pause. */

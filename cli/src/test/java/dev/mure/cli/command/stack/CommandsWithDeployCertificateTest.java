@@ -7,6 +7,7 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.Denial;
+import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -14,6 +15,7 @@ import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.ListRolloutsResponse;
 import dev.mure.v1.ListStacksResponse;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.RolloutView;
@@ -57,8 +59,7 @@ class CommandsWithDeployCertificateTest {
 
     @BeforeEach
     void startManager() throws IOException {
-        manager = StubHttpManager.onTcp().respond("GetSwarmStatus",
-                GetSwarmStatusResponse.newBuilder().setFeatureLevel(15).build());
+        manager = StubHttpManager.onTcp();
     }
 
     @AfterEach
@@ -99,9 +100,10 @@ class CommandsWithDeployCertificateTest {
         GetServiceResponse.Builder service = GetServiceResponse.newBuilder();
         service.getServiceBuilder().getSpecBuilder().setName("shop_web").getTaskBuilder().addNetworksBuilder()
                 .setTarget("network1");
-        manager.respond("GetService", service.build());
+        manager.respond("GetService", service.build()).respond("GetSwarmStatus",
+                GetSwarmStatusResponse.newBuilder().setFeatureLevel(21).build());
 
-        assertThat(mure("version").out()).endsWith("Cluster:\n Feature level: 15\n");
+        assertThat(mure("version").out()).endsWith("Cluster:\n Feature level: 21\n");
         assertThat(mure("service", "inspect", "--pretty", "shop_web").out()).contains("network1");
     }
 
@@ -120,6 +122,23 @@ class CommandsWithDeployCertificateTest {
 
         assertThat(deploy("./site:/site").err()).contains("a relative path changes with the project's directory");
         assertThat(deploy("/srv:/site").err()).contains("shop_web: volumes: ").doesNotContain("relative");
+    }
+
+    /** A leader of the previous release denies any content, even the current one. */
+    @ParameterizedTest
+    @CsvSource({"21, ''", "22, text"})
+    void sendsAConfigOnlyToALeaderThatComparesIt(int leaderLevel, String sent) throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(leaderLevel)).build());
+        stubStack(StackView.newBuilder().setState(RolloutState.ROLLOUT_STATE_COMPLETED));
+        Files.writeString(directory.resolve("site.conf"), "text");
+        Path file = Files.writeString(directory.resolve("compose.yml"),
+                "{services: {web: {image: 'web:1', configs: [site]}}, configs: {site: {file: site.conf}}}");
+
+        assertThat(mure("stack", "deploy", "-c", file.toString(), "shop").exitCode()).isEqualTo(ExitCode.OK);
+
+        assertThat(DeployStackRequest.parseFrom(manager.bodies("DeployStack").getLast()).getStack().getConfigs(0)
+                .getData().toStringUtf8()).isEqualTo(sent);
     }
 
     @Test

@@ -112,6 +112,20 @@ class CapacityHoldsTest {
     }
 
     @Test
+    void replicasThatWaitForAnExclusiveMountHoldNothing() {
+        Scenario cluster = sized(1).update(spec -> {
+            spec.getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("queue")
+                    .setTarget("/data");
+            return memory(3).apply(spec);
+        }).scale(1).settleFor(10_000).scale(3).settleFor(10_000);
+        assertThat(cluster.countRunning("v1")).isOne();
+
+        cluster.commit(revision(memory(4).apply(TaskSpec.newBuilder())), databaseWith(1)).settleFor(10_000);
+
+        assertThat(databaseNodes(cluster)).containsExactly("n1");
+    }
+
+    @Test
     void theAdvisedRestartMakesRoomForAServiceThatNeverRan() {
         Scenario cluster = sized(2).scale(2).settleFor(10_000);
         cluster.commit(revision(constraint("node.hostname==n1").apply(memory(7).apply(TaskSpec.newBuilder()))),

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.DataNodes;
+import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.state.events.TaskFailures;
@@ -30,7 +31,7 @@ import java.util.Set;
  * <li>A task that fits <em>holds</em> its capacity against all others, until it is placed.
  * <li>A task that would fit without the node's movable tasks <em>awaits</em> its capacity. That keeps out the slots that
  * are new to the node. The others leave when their tasks are replaced, if another node fits them.
- * <li>Any other task counts nowhere.
+ * <li>Any other task counts nowhere. Neither does a replica that waits for another slot's exclusive mount.
  * </ul>
  *
  * <p>A slot that has not run on the node keeps nobody out. It goes first if it can start now, and otherwise the others
@@ -61,12 +62,13 @@ public final class CapacityHolds {
         capacities.forEach(node -> nodes.put(node.node().getId(), node));
 
         Map<NodeCapacity, List<Task>> queues = new HashMap<>();
+        ExclusiveReplicas replicas = new ExclusiveReplicas(state);
         for (Task task : state.unassignedTasks()) {
             if (state.demandOf(task).equals(ResourceDemand.NONE)) {
                 continue;
             }
             NodeCapacity node = onlyNodeId(task).map(nodes::get).orElse(null);
-            if (node != null && lacksOnlyCapacity(task, node)) {
+            if (node != null && lacksOnlyCapacity(task, node) && replicas.waitOf(task).isEmpty()) {
                 onlyNodeByTask.put(task.getId(), node);
                 queues.computeIfAbsent(node, _ -> new ArrayList<>()).add(task);
             }

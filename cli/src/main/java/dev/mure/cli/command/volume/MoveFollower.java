@@ -84,7 +84,8 @@ public final class MoveFollower {
         VolumeMoveView view = completed;
         while (view.getStartingCount() > 0) {
             String starting = String.join("; ", view.getStartingList());
-            if (view.getStartFailed()
+            // A manager of the previous release lacks the field, and only lists the slot with its error.
+            if (view.getStartFailed() || starting.contains(": ")
                     || invocation.environment().time().nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
                 printOutcome(view);
                 throw new CommandException(ExitCode.TIMED_OUT, "not running yet: " + starting + "; see 'mure explain'");

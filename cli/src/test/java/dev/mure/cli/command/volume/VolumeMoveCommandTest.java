@@ -88,6 +88,14 @@ class VolumeMoveCommandTest {
     }
 
     @Test
+    void failsWithoutWaitingIfThePreviousReleaseListsAnError() {
+        progress(view(VolumeMove.Phase.COMPLETED).addStarting("db.1: no suitable node"));
+        progress(view(VolumeMove.Phase.COMPLETED));
+        assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3")).isEqualTo(new CliRun(ExitCode.TIMED_OUT,
+                "dbdata: moved to n3\n", "mure: not running yet: db.1: no suitable node; see 'mure explain'\n"));
+    }
+
+    @Test
     void planComparesTheDataWithWhatItWouldDisplace() {
         VolumeMeasured.Builder data = VolumeMeasured.newBuilder().setFreeBytes(1L << 30)
                 .setChangedAt(Timestamp.newBuilder().setSeconds(60));

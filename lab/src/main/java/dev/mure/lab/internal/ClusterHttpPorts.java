@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * The ports on which the agents of a cluster serve domains. Agents on one host share them: the first to listen serves
- * for all. They are passed in the environment, because older releases would reject flags.
+ * for all. They are passed in the environment.
  */
 @Internal
 public record ClusterHttpPorts(int http, int https) {

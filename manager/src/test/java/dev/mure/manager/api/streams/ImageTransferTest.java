@@ -187,7 +187,9 @@ class ImageTransferTest {
     @Test
     void asksForARetryIfTheNodesAreBusyWithOtherUploads() {
         addNodes(2);
-        stores.of("n2").rejection = "too many image transfers";
+        stores.of("n2").rejection = "reworded";
+        stores.of("n2").rejectionReason =
+                ErrorReason.newBuilder().setCode(ErrorReason.Code.TOO_MANY_IMAGE_TRANSFERS).build();
         assertThatThrownBy(() -> new Upload(image(1))).hasMessageStartingWith("UNAVAILABLE");
     }
 
@@ -307,9 +309,6 @@ class ImageTransferTest {
     void distinguishesUnreachableCopiesFromBusyOnes() {
         addNodes(2);
         recordCopies("n1");
-        stores.of("n1").rejection = "too many image transfers";
-        assertThatThrownBy(() -> fetch("n2")).hasMessageStartingWith("RESOURCE_EXHAUSTED");
-
         stores.of("n1").rejection = "reworded";
         stores.of("n1").rejectionReason =
                 ErrorReason.newBuilder().setCode(ErrorReason.Code.TOO_MANY_IMAGE_TRANSFERS).build();

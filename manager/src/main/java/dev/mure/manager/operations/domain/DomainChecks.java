@@ -3,6 +3,7 @@ package dev.mure.manager.operations.domain;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.docker.StackLabel;
 import dev.mure.features.DomainNames;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
@@ -62,6 +63,10 @@ public final class DomainChecks {
                             : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
             requireOrderable(state, domain);
+            if (addsProtection(before, domain)) {
+                // A held agent would go on serving the domain by its old routes.
+                requireAgents(state, FeatureLevel.MINIMUM, "domain " + DomainText.address(domain) + ": its protection");
+            }
             for (FieldDescriptor option : domain.getAllFields().keySet()) {
                 if (option.getOptions().hasExtension(FeatureOptions.sinceLevel)) {
                     requireAgents(state, option.getOptions().getExtension(FeatureOptions.sinceLevel),
@@ -77,6 +82,14 @@ public final class DomainChecks {
         // In a stack, another service's step may yet serve a path, or a name that a wildcard covers.
         requireNoLoop(added, all.filter(domain -> stack.isEmpty()
                 || (domain.getPath().isEmpty() && !DomainSyntax.isWildcard(domain.getName()))));
+    }
+
+    private static boolean addsProtection(ServiceSpec before, Domain domain) {
+        return (domain.getAllowCount() > 0 || !domain.getBasicAuth().isEmpty())
+                && before.getEndpoint().getDomainsList().stream()
+                        .noneMatch(old -> DomainText.address(old).equals(DomainText.address(domain))
+                                && old.getAllowList().equals(domain.getAllowList())
+                                && old.getBasicAuth().equals(domain.getBasicAuth()));
     }
 
     /** Rejects an option that an older agent would ignore while it serves domains. */

@@ -3,11 +3,13 @@ package dev.mure.manager.operations.domain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.DomainSettingsUpdate;
+import dev.mure.v1.NodeDescription;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,6 +44,20 @@ class SetDomainSettingsTest {
     void rejectsAnInvalidValue(String text, String setting) {
         assertThatThrownBy(() -> update("set_trusted_proxies: true " + text)).isInstanceOf(RejectedException.class)
                 .hasMessageStartingWith(setting + ": ");
+    }
+
+    @Test
+    void rejectsAProtectionThatAHeldAgentWouldNotApply() throws Exception {
+        cluster.addNode("without-domains", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM - 1));
+        cluster.addNode("previous", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM).setHttpPort(80));
+        cluster.put("shop", "a.test:80,tls=off,allow=::1");
+
+        cluster.addNode("held", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM - 1).setHttpPort(80));
+
+        cluster.put("shop", "a.test:81,tls=off,allow=::1");
+        cluster.put("blog", "b.test:80,tls=off");
+        assertThatThrownBy(() -> cluster.put("blog", "b.test:80,tls=off,allow=::1"))
+                .hasMessageContaining("domain b.test: its protection: needs a newer agent on held:");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.mure.trust;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HashMap;
@@ -27,6 +28,10 @@ public final class PasswordFile {
      * @throws IllegalArgumentException with a one-line reason, which never quotes the input
      */
     public static Map<String, String> parse(byte[] content) {
+        if (isUtf16(content)) {
+            throw new IllegalArgumentException("the file is in UTF-16, as Windows PowerShell writes it; save it as"
+                    + " UTF-8, or let `htpasswd -B -c FILE USER` write it");
+        }
         List<String> lines = new String(content, UTF_8).replaceFirst("^\uFEFF", "").lines().map(String::strip).toList();
         Map<String, String> hashes = new HashMap<>();
         for (int number = 1; number <= lines.size(); number++) {
@@ -48,6 +53,11 @@ public final class PasswordFile {
             throw new IllegalArgumentException("the file has no user" + ADVICE);
         }
         return Map.copyOf(hashes);
+    }
+
+    /** Hashes are ASCII, which UTF-16 pads with zero bytes, with or without a byte order mark. */
+    private static boolean isUtf16(byte[] content) {
+        return new String(content, ISO_8859_1).contains("\0:\0$\0");
     }
 
     private static void checkHash(String hash, int number) {

@@ -28,11 +28,10 @@ class PasswordFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x-UTF-16LE-BOM", "UTF-16LE", "UTF-16"})
-    void rejectsUtf16(String charset) {
+    void namesUtf16AsTheCause(String charset) {
         byte[] content = ("ann:$2y$05$" + DIGEST + "\r\n").getBytes(Charset.forName(charset));
 
-        assertThatThrownBy(() -> PasswordFile.parse(content)).hasMessageStartingWith("line 1 ")
-                .hasMessageEndingWith("create the file with `htpasswd -B`");
+        assertThatThrownBy(() -> PasswordFile.parse(content)).hasMessageStartingWith("the file is in UTF-16");
     }
 
     @ParameterizedTest

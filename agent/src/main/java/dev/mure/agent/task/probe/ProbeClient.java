@@ -124,9 +124,7 @@ final class ProbeClient {
 
     private int readStatus() throws IOException, HttpException {
         CharArrayBuffer line = new CharArrayBuffer(BUFFER_BYTES);
-        if (buffer.readLine(line, in) < 0) {
-            throw new EOFException("the connection was closed without an HTTP response");
-        }
+        buffer.readLine(line, in);
         return BasicLineParser.INSTANCE.parseStatusLine(line).getStatusCode();
     }
 
@@ -148,7 +146,7 @@ final class ProbeClient {
         return Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
     }
 
-    /** Enforces the deadline and the size limit. */
+    /** Enforces the deadline and the size limit, and fails at the end of the input. */
     private final class LimitedInput extends FilterInputStream {
         private int bytesRead;
 
@@ -163,6 +161,9 @@ final class ProbeClient {
             }
             socket.setSoTimeout(remainingMillis(deadline));
             int count = super.read(bytes, offset, length);
+            if (count < 0) { // The parser would accept a truncated line.
+                throw new EOFException("the connection was closed without an HTTP response");
+            }
             bytesRead += count;
             return count;
         }

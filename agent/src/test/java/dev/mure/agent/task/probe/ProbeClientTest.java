@@ -35,7 +35,8 @@ class ProbeClientTest {
             HTTP/1.1 100 Continue~~HTTP/1.1 500 Oops~~          | status 500
             HTTP/1.1 404 Not Found~~                            | status 404
             SSH-2.0-OpenSSH~                                    | the response is not HTTP/1.1
-            HTTP/1.1 20                                         | the response is not HTTP/1.1
+            HTTP/1.1 20                                         | the connection was closed without an HTTP response
+            HTTP/1.1 200                                        | the connection was closed without an HTTP response
             HTTP/1.1 100 Continue~~                             | the connection was closed without an HTTP response
             ''                                                  | the connection was closed without an HTTP response
             """)

@@ -206,6 +206,10 @@ final class HttpsBenchmark implements Benchmark {
             for (Proxy proxy : proxies) {
                 AtomicLong cpuMicrosPerRequest = new AtomicLong();
                 comparison.add(workload.label() + "_per_s_" + proxy.name(), () -> {
+                    if (workload.equals(HTTP1)) {
+                        // Otherwise the first proxy alone would run in the wake of the last round's handshakes.
+                        var _ = proxy.load(workload, "--duration=1");
+                    }
                     Files.deleteIfExists(log);
                     CpuTime cpu = new CpuTime(proxy.pid());
                     H2load.Result result = proxy.load(workload, length, "--log-file=" + log);

@@ -112,6 +112,8 @@ final class StreamOperations {
 
     /** Returns a line that starts the tunnel, waits for its first line, runs the client, and stops the tunnel. */
     private static String withTunnel(String tunnel, String client) {
-        return "coproc { exec " + tunnel + "; }; trap 'kill $COPROC_PID; wait' EXIT; read -u $COPROC && " + client;
+        // ssh can miss a SIGTERM that arrives while it closes a channel.
+        return "coproc { exec " + tunnel + "; }; trap 'kill -KILL $COPROC_PID; wait' EXIT; read -u $COPROC && "
+                + client;
     }
 }

@@ -12,9 +12,9 @@ import dev.mure.manager.planning.access.DeployCertificates;
 import dev.mure.manager.planning.rollback.ReleaseHistory;
 import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollback.StackHistory;
-import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.HostAccessPolicy;
@@ -339,10 +339,7 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     }
 
     private boolean isAbandonedJob(Service service) {
-        long unfinished = deployedSettings(service.getName()).getUnfinishedRevision();
-        // A rotation gives the job a new revision in the same run.
-        return service.hasJob() && (unfinished == service.getRevision() || (unfinished > 0
-                && CurrentSpec.run(state, service.getId(), unfinished) == new CurrentSpec(state, service).run()));
+        return JobRuns.isInAbandonedRun(state, service, service.getRevision(), deployedSettings(service.getName()));
     }
 
     private DeployedSettings deployedSettings(String service) {

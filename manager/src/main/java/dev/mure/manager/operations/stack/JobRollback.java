@@ -4,6 +4,7 @@ import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.stack.JobRuns;
@@ -108,6 +109,9 @@ record JobRollback(TransactionBuilder transaction) {
         if (job.isEmpty() || !step.getTouched() || !before.hasSpec() || !JobRuns.isFinished(state, job.get())
                 || hasImage(state.currentRevision(job.get()).orElseThrow(), before)) {
             return;
+        }
+        if (RollbackTargets.replacedAbandonedRun(state, step.build())) {
+            return; // The job's earlier version is beyond a deployer's scope, or no longer retained.
         }
         if (rollout.hasDeployScope()) {
             new DeployPolicy(state, rollout.getDeployScope()).checkStep(step.build(), rollout);

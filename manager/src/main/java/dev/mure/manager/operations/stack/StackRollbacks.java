@@ -100,11 +100,23 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
     private StackRollout stepByStep(StackRollout deployment, Optional<DeployScope> scope) {
         StackRollout.Builder rollback = deployment.toBuilder().clearSteps();
         for (StackStep step : deployment.getStepsList()) {
-            rollback.addSteps(RollbackTargets.forStep(history(), deployment, step).map(good -> withTarget(step, good))
+            Optional<StackStep> furtherBack = RollbackTargets.replacedAbandonedRun(state, step)
+                    ? Optional.of(withEarlierJob(step, deployment))
+                    : RollbackTargets.forStep(history(), deployment, step).map(good -> withTarget(step, good));
+            rollback.addSteps(furtherBack
                     .filter(changed -> isAllowed(StackRollout.newBuilder().addSteps(changed).build(), scope))
                     .orElse(step));
         }
         return rollback.build();
+    }
+
+    /** Without an earlier version, the job counts as added by the deployment. */
+    private StackStep withEarlierJob(StackStep step, StackRollout deployment) {
+        StackStep.Builder changed = step.toBuilder().clearBefore();
+        RollbackTargets.forJob(history(), deployment, step.getServiceName())
+                .flatMap(deployed -> history().revision(deployed).map(revision -> version(deployed, revision)))
+                .ifPresent(changed::setBefore);
+        return changed.build();
     }
 
     private static StackStep withTarget(StackStep step, Revision target) {

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
@@ -14,6 +15,7 @@ import dev.mure.v1.DeployedService;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackRolloutOrBuilder;
@@ -265,6 +267,23 @@ public record RollbackTargets(ClusterState state, Service service) {
         boolean unproven = targets.isManual(history, previous.get())
                 && (spec.hasGlobal() || spec.getReplicated().getReplicas() > 0);
         return targets.lastGood(earlier).filter(_ -> unproven || releases.isBad(previous.get()));
+    }
+
+    /**
+     * True if the step's own previous version is a job's run that an earlier rollback has left behind. Restoring it
+     * would make that run count as done, so the job's target is the deployment {@linkplain #forJob in effect before}.
+     */
+    public static boolean replacedAbandonedRun(ClusterState state, StackStep step) {
+        ServiceVersion before = step.getBefore();
+        return step.getTouched() && !step.getGoes() && state.serviceByName(step.getServiceName())
+                .filter(job -> JobRuns.isInAbandonedRun(state, job, before.getRevision(), before.getDeployed()))
+                .isPresent();
+    }
+
+    /** Returns a job as the last completed deployment before the given one had it; empty if that lacks the job. */
+    public static Optional<DeployedService> forJob(StackHistory history, StackRollout deployment, String job) {
+        return history.before(deployment).limit(1).flatMap(earlier -> earlier.getServicesList().stream())
+                .filter(deployed -> deployed.getSettings().getName().equals(job)).findFirst();
     }
 
     /** Gives each service of the target its last good release that did not come with one of the undone deployments. */

@@ -95,6 +95,9 @@ public final class StackRollbackPlan {
         if (changedOnlyFiles(step)) {
             return PREVIOUS_FILES;
         }
+        if (RollbackTargets.replacedAbandonedRun(state, step)) {
+            return "keeps its image; the job is not run again";
+        }
         Release release = Releases.of(state,
                 Revision.newBuilder().setTask(before.getTask()).setMessage(step.getBefore().getMessage()).build());
         String image = ReleaseText.withImage(before.getTask().getContainer().getImage(), release);

@@ -38,6 +38,13 @@ public final class JobRuns {
                 && !isFinished(state, job);
     }
 
+    /** True if the revision belongs to the run that a rollback found unfinished. A rotation continues that run. */
+    public static boolean isInAbandonedRun(ClusterState state, Service job, long revision, DeployedSettings deployed) {
+        long unfinished = deployed.getUnfinishedRevision();
+        return job.hasJob() && unfinished > 0
+                && CurrentSpec.run(state, job.getId(), unfinished) == CurrentSpec.run(state, job.getId(), revision);
+    }
+
     /** True if a task of the job was observed starting and has not exited. */
     public static boolean hasStartedTask(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task));

@@ -36,6 +36,12 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
         assertThat(shop.advance(10).completeJob("migrate").runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
+    private void failMigration() {
+        shop.advance(10).state().tasksOfService(shop.storedService("migrate").getId()).stream()
+                .filter(TaskStates::isRunning).toList()
+                .forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
+    }
+
     @Test
     void setsAPrimaryCommandAndKeepsUnhealthyTasksWithoutReplacingAny() throws RejectedException {
         shop.deploySuccessfully();
@@ -62,9 +68,7 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
         for (String image : List.of("job:2", "job:3")) {
             shop.service("migrate", image, job());
             deployFromCi(request());
-            shop.advance(10);
-            shop.state().tasksOfService(shop.storedService("migrate").getId()).stream().filter(TaskStates::isRunning)
-                    .toList().forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
+            failMigration();
             assertThat(rollBackFromCi()).as(image).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         }
 
@@ -73,6 +77,27 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
         assertThat(shop.advance(10).completeJob("migrate").runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.runningImages()).contains("web=web:1");
+        assertThat(shop.spec("migrate").getTask().getContainer().getImage()).isEqualTo("job:1");
+    }
+
+    @Test
+    void leavesAJobAloneThatOnlyAnAdminCouldRemove() throws RejectedException {
+        shop.deploySuccessfully().service("migrate", "job:2", job()).deploy();
+        failMigration();
+        shop.rollBack();
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        shop.service("migrate", "job:3", job());
+        deployFromCi(request());
+        failMigration();
+        assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        shop.service("migrate", "job:4", job()).service("web", "web:2");
+        deployFromCi(request());
+        assertThat(shop.advance(10).completeJob("migrate").runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+
+        assertThat(rollBackFromCi()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+
+        assertThat(shop.runningImages()).isEqualTo("migrate= web=web:1");
+        assertThat(shop.spec("migrate").getTask().getContainer().getImage()).isEqualTo("job:4");
     }
 
     @Test

@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a stack's rollback restores the images of its jobs, and the names of pushed images. */
 class StackImageRollbackTest {
@@ -74,6 +76,68 @@ class StackImageRollbackTest {
         assertThat(shop.deploy().getWarningsList()).noneMatch(warning -> warning.contains("by hand"));
 
         assertThat(shop.advance(2).runningImages()).isEqualTo("migrate=job:2 web=web:1");
+    }
+
+    private void deployFailingJob() throws RejectedException {
+        shop.service("migrate", "crash:2", job()).service("web", "web:2", "migrate").deploy();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(imageOfJob()).isEqualTo("crash:2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aJobDoesNotReturnToARunThatFailed(int failures) throws Exception {
+        deployRelease(1);
+        for (int i = 0; i < failures; i++) {
+            deployFailingJob();
+        }
+        deployRelease(3);
+
+        assertThat(shop.rollBack().getTargetsList())
+                .contains("shop_migrate: job:1 if its run completed; the job is not run again");
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(imageOfJob()).isEqualTo("job:1");
+        assertThat(shop.advance(5).runningImages()).isEqualTo("migrate= web=web:1");
+        assertThat(effects(defineRelease(1).deploy())).containsExactly("shop_migrate UNCHANGED", "shop_web UNCHANGED");
+    }
+
+    @Test
+    void anAutomaticRollbackDoesNotMakeAFailedRunCountAsDone() throws Exception {
+        deployRelease(1);
+        deployFailingJob();
+        defineRelease(3).service("web", "crash:3", "migrate").deploy();
+
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+
+        assertThat(imageOfJob()).isEqualTo("job:1");
+        deployFailingJob();
+    }
+
+    @Test
+    void aJobThatOnlyUndoneDeploymentsHadIsRemoved() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully();
+        deployFailingJob();
+        deployRelease(3);
+
+        rollBack();
+
+        assertThat(shop.advance(30).runningImages()).isEqualTo("web=web:1");
+    }
+
+    @Test
+    void aJobReturnsToItsRepairByHand() throws Exception {
+        deployRelease(1);
+        deployFailingJob();
+        shop.updateManually("migrate", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("job:2");
+            return spec;
+        }).advance(2).completeJob("migrate");
+        deployRelease(3);
+
+        rollBack();
+
+        assertThat(imageOfJob()).isEqualTo("job:2");
     }
 
     private UnaryOperator<ServiceSpec.Builder> push(String digest) {

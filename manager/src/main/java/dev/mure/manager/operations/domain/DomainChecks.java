@@ -93,7 +93,7 @@ public final class DomainChecks {
     }
 
     /** Rejects an option that an older agent would ignore while it serves domains. */
-    private static void requireAgents(ClusterState state, int level, String option) throws RejectedException {
+    static void requireAgents(ClusterState state, int level, String option) throws RejectedException {
         List<String> older = state.nodes().stream()
                 .filter(node -> TaskStates.isProxying(node) && DomainPorts.canServe(node)
                         && node.getDescription().getFeatureLevel() < level)

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.domain;
 
+import dev.mure.features.FeatureLevel;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.certificates.CertificateObjects;
@@ -51,6 +52,10 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
                 RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
         DomainSettings before = cluster.getDomainSettings();
         DomainSettings.Builder settings = applyTo(before);
+        if (settings.getProxyProtocol() && !before.getProxyProtocol()) {
+            // A held agent would not expect the header that the balancer is about to send.
+            DomainChecks.requireAgents(pending, FeatureLevel.MINIMUM, "proxy-protocol");
+        }
         String directory = CertificateSource.directory(settings.build());
         AcmeAccount stored = CertificateObjects.account(pending, directory).orElseGet(AcmeAccount::getDefaultInstance);
         AcmeAccount account = applyTo(stored, directory);

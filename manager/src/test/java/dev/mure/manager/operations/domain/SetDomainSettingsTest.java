@@ -47,6 +47,19 @@ class SetDomainSettingsTest {
     }
 
     @Test
+    void rejectsTheProxyProtocolWhileAHeldAgentServesDomains() throws Exception {
+        String enable = "set_trusted_proxies: true trusted_proxies: '10.0.0.1' proxy_protocol: true";
+        cluster.addNode("previous", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM).setHttpPort(80));
+        assertThat(update(enable).getProxyProtocol()).isTrue();
+
+        cluster.addNode("held", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM - 1).setHttpPort(80));
+
+        assertThat(update("proxy_protocol: false").getProxyProtocol()).isFalse();
+        assertThatThrownBy(() -> update(enable))
+                .hasMessage("proxy-protocol: needs a newer agent on held: upgrade Mure there first");
+    }
+
+    @Test
     void rejectsAProtectionThatAHeldAgentWouldNotApply() throws Exception {
         cluster.addNode("without-domains", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM - 1));
         cluster.addNode("previous", NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.MINIMUM).setHttpPort(80));

@@ -17,6 +17,8 @@ public enum PlacementFailure {
     OLDER_AGENT,
     /** The agent is recent enough for a feature, but its runtime does not support it. */
     UNSUPPORTED,
+    /** The node's agent does not listen for the connections that other nodes forward from published ports. */
+    NODE_ADDRESS,
     /** The node lacks a device or the OCI runtime that the task uses. */
     DEVICE,
     /** The node does not participate in one of the task's networks. */
@@ -60,6 +62,7 @@ public enum PlacementFailure {
             case PLATFORM -> "unsupported platform on " + nodes;
             case OLDER_AGENT -> nodes + (singular ? " runs" : " run") + " an older agent";
             case UNSUPPORTED -> "not supported by the runtime of " + nodes;
+            case NODE_ADDRESS -> nodes + (singular ? " has" : " have") + " no address for other nodes";
             case DEVICE -> "missing device on " + nodes;
             case NETWORK -> nodes + (singular ? " takes" : " take") + " no part in its networks";
             case ADDRESS -> "no address left in its networks on " + nodes;

@@ -38,7 +38,7 @@ enum PlacementRule {
                     .unless(capacity.hasResources(task.demand(), takenOver, capacity.withheldFrom(task)));
             case PLACEMENT -> task.selector().checkPlacement(node);
             case AGENT -> AgentCompatibility.check(node.getDescription(), task.agent());
-            case INGRESS -> PlacementFailure.OLDER_AGENT
+            case INGRESS -> PlacementFailure.NODE_ADDRESS
                     .unless(!task.needsIngress() || !node.getDescription().getTrafficAddress().isEmpty());
             case DEVICES -> task.selector().checkDevices(node);
             case NETWORKS -> capacity.findNetworkFailure(task);

@@ -76,7 +76,8 @@ final class UnschedulableReasons {
                             .stream())
                     .toList();
             case NETWORK, ADDRESS -> capacity.describeNetworkProblems(requirements);
-            case OLDER_AGENT, VOLUME, VOLUME_OUTDATED, VOLUME_MOVING, DATA_IN_USE, SECOND_WRITER, MAX_REPLICAS ->
+            case OLDER_AGENT, NODE_ADDRESS, VOLUME, VOLUME_OUTDATED, VOLUME_MOVING, DATA_IN_USE, SECOND_WRITER,
+                    MAX_REPLICAS ->
                     List.of();
         };
         return new RejectedNode(node, failure, capacity.findPermanentFailure(requirements), reasons, shortages);

@@ -168,6 +168,11 @@ class InjectedProblemsTest {
                                 }).scale(1),
                         ProblemKind.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",
                         "n1: its agent is older: Mure 0.9", "systemctl restart mure-agent"),
+                new ProblemCase("no node accepts forwarded connections",
+                        Scenario.nodes(1).create("v1", 0).publish(8080).scale(1),
+                        ProblemKind.NO_NODE_ADDRESS, "web.1",
+                        "no suitable node (1 node has no address for other nodes)",
+                        "n1: it has no address for other nodes", "journalctl -u mure-agent"),
                 new ProblemCase("no node has networks",
                         Scenario.nodes(2).reportMembership("n1", NetworkMembership.newBuilder()
                                 .setTrouble("the agent does not run as root")).createNetwork("shop", "10.80.0.0/18")

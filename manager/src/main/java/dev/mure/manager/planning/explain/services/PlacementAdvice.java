@@ -62,6 +62,9 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
                     adviseOnConstraint(service, spec(task),
                             preferAvailable(rejectedNodes.stream().map(RejectedNode::node).toList()));
             case OLDER_AGENT -> Advice.upgradeAgent(nameOf(rejectedNodes, PlacementFailure.OLDER_AGENT));
+            case NO_NODE_ADDRESS -> new Advice("on " + nameOf(rejectedNodes, PlacementFailure.NODE_ADDRESS)
+                    + ", free the port on which the agent cannot listen, or correct its --advertise",
+                    "journalctl -u mure-agent");
             case PLATFORM_NOT_MET -> adviseOnPlatform(service);
             case DEVICE_MISSING -> PROVIDE_DEVICE;
             case NOT_SUPPORTED -> adviseOnUnsupported(service, spec(task), rejectedNodes);

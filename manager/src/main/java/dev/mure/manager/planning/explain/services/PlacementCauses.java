@@ -42,6 +42,7 @@ final class PlacementCauses {
             PlacementFailure.PLATFORM, ProblemKind.PLATFORM_NOT_MET,
             PlacementFailure.OLDER_AGENT, ProblemKind.OLDER_AGENT,
             PlacementFailure.UNSUPPORTED, ProblemKind.NOT_SUPPORTED,
+            PlacementFailure.NODE_ADDRESS, ProblemKind.NO_NODE_ADDRESS,
             PlacementFailure.DEVICE, ProblemKind.DEVICE_MISSING,
             PlacementFailure.NETWORK, ProblemKind.NO_NETWORKS,
             PlacementFailure.ADDRESS, ProblemKind.NO_ADDRESS));
@@ -210,6 +211,7 @@ final class PlacementCauses {
             case NOT_AVAILABLE ->
                     NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);
+            case NODE_ADDRESS -> "it has no address for other nodes";
             case VOLUME_OUTDATED -> "its volume is outdated there";
             case VOLUME_MOVING -> "its volume is being moved or restored there";
             case VOLUME -> "a volume of that name is being removed there";

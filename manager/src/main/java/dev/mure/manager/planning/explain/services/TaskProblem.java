@@ -186,10 +186,7 @@ public final class TaskProblem {
                 : "";
     }
 
-    /**
-     * Explains why a running task receives no traffic: it does not listen, or it was placed on an older agent before
-     * its service published the ports.
-     */
+    /** Explains why a running task receives no traffic: it does not listen, or other nodes cannot reach its agent. */
     private String noTrafficReason(Task task) {
         Optional<Cause> refused = RefusedDomains.of(state, task);
         if (refused.isPresent() && TaskStates.isRunning(task)) {
@@ -203,7 +200,7 @@ public final class TaskProblem {
             return "";
         }
         return agent.get().getTrafficAddress().isEmpty()
-                ? "gets no connections from published ports: its node runs an older agent"
+                ? "gets no connections from published ports: its node has no address for other nodes"
                 : "";
     }
 

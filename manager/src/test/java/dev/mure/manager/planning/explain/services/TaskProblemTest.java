@@ -91,8 +91,8 @@ class TaskProblemTest {
     void reportsATaskThatPublishedPortsCannotReach() {
         Scenario web = Scenario.nodes(2).create("web", 1).settle().publish(8080).scale(2);
         assertThat(new TaskProblem(web.state()).describe(web.state().tasksOfSlot("web", 1).getLast()))
-                .isEqualTo("gets no connections from published ports: its node runs an older agent");
+                .isEqualTo("gets no connections from published ports: its node has no address for other nodes");
         assertThat(web.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
-                .isEqualTo("no suitable node (2 nodes run an older agent)");
+                .isEqualTo("no suitable node (2 nodes have no address for other nodes)");
     }
 }

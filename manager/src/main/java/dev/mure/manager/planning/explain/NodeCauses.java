@@ -314,13 +314,12 @@ final class NodeCauses {
                     new RemainingTask(task, "leaves with its data", Optional.of(new MoveCauses(state).moving(move)));
             case Decision.RunningJob _ -> new RemainingTask(task, "is a running job: the drain waits for it to finish");
             case Decision.StopsLast _ -> new RemainingTask(task, "is global: it stops after the node's other tasks");
-            case Decision.LeftToRollout _ -> awaitingReplacement(task, "the update in progress moves it");
-            case Decision.ExtraTask _ -> awaitingReplacement(task, "waits for another task of its slot");
-            case Decision.AwaitsSuccessor _ -> awaitingReplacement(task, "its replacement task is starting");
-            case Decision.DataInUse(DataConflict conflict) ->
-                    awaitingReplacement(task, "its replacement task " + conflict.describeWait(state));
-            case Decision.Retry retry -> new RemainingTask(task,
-                    "its replacement task failed, and will be retried: " + retry.failed().getStatus().getError());
+            case Decision.LeftToRollout _ -> awaitingOther(task, "the update in progress moves it");
+            case Decision.ExtraTask _ -> awaitingOther(task, "waits for another task of its slot");
+            case Decision.AwaitsSuccessor _ -> awaitingReplacement(task, "is starting");
+            case Decision.DataInUse(DataConflict conflict) -> awaitingReplacement(task, conflict.describeWait(state));
+            case Decision.Retry retry -> new RemainingTask(task, "its replacement task failed, and will be retried",
+                    Optional.of(slotCauses.ofFailedSuccessor(retry.failed())));
             case Decision.NoBudget(DisruptionBudget budget) ->
                     awaitingBudget(task, service.get(), budget.firstUnavailable());
             case Decision.Queued _ -> new RemainingTask(task, "is queued");
@@ -329,11 +328,22 @@ final class NodeCauses {
         };
     }
 
-    /** Gives the problem of the task's replacement, if that has one, and otherwise the reason. */
-    private RemainingTask awaitingReplacement(Task task, String reason) {
-        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Cause> problem = slot.desiredTasks().getLast().equals(task) ? Optional.empty() : slotCauses.of(slot);
-        return new RemainingTask(task, problem.isPresent() ? "its replacement task is not running" : reason, problem);
+    /** @param activity what the replacement does, unless it has a problem, which says more */
+    private RemainingTask awaitingReplacement(Task task, String activity) {
+        Optional<Cause> problem = replacementProblem(task);
+        return new RemainingTask(task, "its replacement task " + (problem.isPresent() ? "is not running" : activity),
+                problem);
+    }
+
+    private RemainingTask awaitingOther(Task task, String reason) {
+        Optional<Cause> problem = replacementProblem(task);
+        return new RemainingTask(task,
+                reason + (problem.isPresent() ? ", but its replacement task is not running" : ""), problem);
+    }
+
+    private Optional<Cause> replacementProblem(Task task) {
+        Task newest = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot())).desiredTasks().getLast();
+        return newest.equals(task) ? Optional.empty() : slotCauses.ofNewest(newest);
     }
 
     private RemainingTask awaitingBudget(Task task, Service service, Optional<Slot> unavailable) {

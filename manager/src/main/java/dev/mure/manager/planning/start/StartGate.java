@@ -86,16 +86,16 @@ public final class StartGate {
     }
 
     /**
-     * Returns the users and the move of its data that a task waits for, the gravest last. A move may also keep the task
+     * Returns the users and the move of its data that a task waits for, the gravest first. A move may also keep the task
      * from getting a node.
      */
     public List<DataConflict> conflictsOf(Task task) {
         List<DataConflict> conflicts = new ArrayList<>();
-        if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
-            removals.blockerOf(task).ifPresent(conflicts::add);
-            writers.writerBefore(task).ifPresent(conflicts::add);
-        }
         moves.awaitedBy(task).map(MoveFence.Moving::new).ifPresent(conflicts::add);
+        if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
+            writers.writerBefore(task).ifPresent(conflicts::add);
+            removals.blockerOf(task).ifPresent(conflicts::add);
+        }
         return conflicts;
     }
 

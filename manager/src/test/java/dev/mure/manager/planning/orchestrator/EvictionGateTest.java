@@ -6,10 +6,13 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.orchestrator.EvictionGate.Decision;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.Urgency;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,9 +31,13 @@ class EvictionGateTest {
         return web.availability("n1", Node.Availability.DRAIN);
     }
 
-    private static List<String> reasons(Scenario web) {
+    private static Explanation explanation(Scenario web) {
         return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY)
-                .ofNodeOnly(web.state().node("n1").orElseThrow()).getFirst().getDetailsList();
+                .ofNodeOnly(web.state().node("n1").orElseThrow()).getFirst();
+    }
+
+    private static List<String> reasons(Scenario web) {
+        return explanation(web).getDetailsList();
     }
 
     @Test
@@ -64,10 +71,36 @@ class EvictionGateTest {
                 .isEqualTo(new Decision.Retry(web.tasks(1).getLast(), web.now() + 5_000));
         assertThat(reasons(web))
                 .containsExactly("web.1: its replacement task failed, and will be retried: FAILURE_KIND_IMAGE");
+        assertThat(explanation(web).getUrgency()).isEqualTo(Urgency.URGENCY_WAITS);
+    }
+
+    @Test
+    void aSuccessorThatExitsWithoutAnErrorHasAReasonToo() {
+        Scenario web = drain(onOneNode(1).updatePolicy(update -> update.setOrder(UpdateConfig.Order.START_FIRST)))
+                .observe(1, READY).observe(1, TaskState.TASK_STATE_COMPLETE);
+
+        assertThat(reasons(web))
+                .containsExactly("web.1: its replacement task failed, and will be retried: ended with exit code 0");
+    }
+
+    @Test
+    void aSuccessorIsNotBlamedForTheProblemOfTheOldTask() {
+        Scenario web = onOneNode(1).taskPolicies(task -> task.setUnhealthyAction(TaskSpec.UnhealthyAction.KEEP));
+        web.reportContainer(web.oldest(1), container -> container.setUnhealthy(true));
+
+        assertThat(reasons(drain(web))).containsExactly("web.1: its replacement task is starting");
     }
 
     @Test
     void anOutdatedTaskIsLeftToTheRollout() {
         assertThat(reasons(drain(onOneNode(3).update("v2")))).contains("web.3: the update in progress moves it");
+    }
+
+    @Test
+    void theProblemOfAReplacementDoesNotHideWhoMovesTheTask() {
+        Scenario web = drain(Scenario.nodes(1).create("v1", 1).settleFor(5_000)).update("v2");
+
+        assertThat(reasons(web)).singleElement().asString().startsWith(
+                "web.1: the update in progress moves it, but its replacement task is not running: no suitable node");
     }
 }

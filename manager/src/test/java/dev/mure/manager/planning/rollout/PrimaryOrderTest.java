@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.RolloutWait;
 import dev.mure.v1.Share;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
@@ -92,6 +94,17 @@ class PrimaryOrderTest {
         web.reportContainer(web.oldest(2), container -> container.setPrimary(true).setAnsweredRoleQuery(query));
 
         assertThat(stopsOf(1)).containsExactly(3, 1, 2);
+    }
+
+    @Test
+    void theViewSaysWhyAnOldTaskOutlivesItsHealthySuccessor() {
+        web.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)).update("v2")
+                .observe(2, TaskState.TASK_STATE_READY).observe(2, TaskState.TASK_STATE_RUNNING).advance(20_000);
+        assertThat(web.slot(2)).isEqualTo("v1 running/running, v2 running/running");
+
+        assertThat(new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout()).getWaitsList())
+                .filteredOn(wait -> wait.getSlot() == 2).extracting(RolloutWait::getRule)
+                .containsExactly(RolloutWait.Rule.RULE_ROLE_QUERY);
     }
 
     @Test

@@ -65,7 +65,7 @@ record SlotView(Slot slot, Optional<Task> newTask, boolean dirty, Optional<SlotP
                 && (recordedHealthy || timeline.healthyAt() <= nowMillis);
     }
 
-    /** True if the new task is healthy, and the old task keeps serving for a share stage. */
+    /** True if the new task is healthy, and the old task keeps serving, usually for a share stage. */
     boolean retainsOldTask() {
         return dirty && newTask.isPresent() && progress.filter(SlotProgress::getGood).isPresent();
     }

@@ -66,7 +66,7 @@ final class WaitText {
         return slot.isInProgress()
                 ? Optional.of(withDeadline(inProgress(slot), slot, overdue))
                 : failingCheck(slot).or(() -> retry(slot)).or(() -> crashLoop(slot)).or(() -> notRestarted(slot.slot()))
-                        .or(() -> stopping(slot));
+                        .or(() -> stopping(slot)).or(() -> keptOldTask(slot));
     }
 
     /** Returns the wait of a slot that no rollout updates, if it waits for an old task or for a health check. */
@@ -139,6 +139,13 @@ final class WaitText {
         };
     }
 
+    /** Returns the wait of a slot whose new task has taken over. A share stage has a line of its own. */
+    private Optional<WaitCondition> keptOldTask(SlotView slot) {
+        return slot.newTask().filter(_ -> slot.retainsOldTask())
+                .flatMap(task -> swapWait(task).filter(wait -> wait != StopGate.Rule.SHARE_STAGE)
+                        .map(wait -> held(Gate.OLD_TASK, "runs on " + nodeName(task.getNodeId()) + ", and ", wait)));
+    }
+
     private WaitCondition startsAfter(String prefix, Optional<Task> old) {
         if (old.isEmpty() || EffectiveTaskState.isReleased(state, old.get())) {
             return new WaitCondition(Gate.START, prefix + "about to start");
@@ -165,7 +172,7 @@ final class WaitText {
                     new Text(Rule.RULE_EXTRA_TASK, "starts when an earlier task of its slot has stopped");
             case StopGate.Rule.HEALTH_CHECK ->
                     new Text(Rule.RULE_HEALTH_CHECK, keeps + "while another new task fails its health check");
-            case StopGate.Rule.SHARE_STAGE -> new Text(Rule.RULE_SHARE_STAGE, keeps + "for its share of the requests");
+            case StopGate.Rule.SHARE_STAGE -> new Text(Rule.RULE_UNSPECIFIED, keeps + "for its share of the requests");
             case StopGate.Rule.PROBATION -> new Text(Rule.RULE_PROBATION, keeps + "while " + PROBATION);
             case StopGate.Rule.DATA -> new Text(Rule.RULE_DATA, keeps + "until its data is free");
             case StopGate.Rule.PRIMARY ->

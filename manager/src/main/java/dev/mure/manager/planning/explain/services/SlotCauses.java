@@ -66,14 +66,23 @@ public final class SlotCauses {
                     .map(failures::notRestarted);
         }
         Task newest = desired.getLast();
-        return gate.conflictsOf(newest).reversed().stream().findFirst()
-                .flatMap(conflict -> waitingFor(conflict, newest))
-                .or(() -> new WriterCauses(state).ofLost(newest))
-                .or(() -> of(newest))
-                // A gated successor may have no problem of its own while its predecessor has one.
-                .or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                        ? Optional.empty()
-                        : of(desired.getFirst()));
+        // A gated successor may have no problem of its own while its predecessor has one.
+        return ofNewest(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                ? Optional.empty()
+                : of(desired.getFirst()));
+    }
+
+    /** Returns the problem of a slot's newest desired task itself. */
+    public Optional<Cause> ofNewest(Task task) {
+        return gate.conflictsOf(task).stream().findFirst()
+                .flatMap(conflict -> waitingFor(conflict, task))
+                .or(() -> new WriterCauses(state).ofLost(task))
+                .or(() -> of(task));
+    }
+
+    /** Returns the problem of a successor that has failed, while the task that it should replace still serves. */
+    public Cause ofFailedSuccessor(Task failed) {
+        return failures.failed(failed, 0);
     }
 
     private Optional<Cause> waitingFor(DataConflict conflict, Task task) {

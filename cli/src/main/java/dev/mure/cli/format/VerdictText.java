@@ -1,6 +1,5 @@
 package dev.mure.cli.format;
 
-import dev.mure.spec.RequestCountText;
 import dev.mure.v1.TrafficVerdict;
 
 /** Formats the verdict on a new revision's responses. */
@@ -8,7 +7,7 @@ public final class VerdictText {
 
     private VerdictText() {}
 
-    /** Returns one line, such as {@code passed: revision 5 got 10 % of the requests and gave no errors}. */
+    /** Returns one line, such as {@code passed: revision 5 got 10 % of the requests and gave no errors; it failed 0 of 500 requests}. */
     public static String of(TrafficVerdict verdict) {
         String outcome = switch (verdict.getOutcome()) {
             case PASSED -> "passed: ";
@@ -18,13 +17,5 @@ public final class VerdictText {
             case NOT_JUDGED, OUTCOME_UNSPECIFIED, UNRECOGNIZED -> "";
         };
         return outcome + verdict.getSummary();
-    }
-
-    /** Like {@link #of}, and adds the new revision's requests and errors where the summary has only their shares. */
-    public static String withCounts(TrafficVerdict verdict) {
-        String counts = RequestCountText.of(verdict.getNewErrors(), verdict.getNewRequests());
-        return verdict.getOutcome() != TrafficVerdict.Outcome.PASSED || verdict.getSummary().contains(counts)
-                ? of(verdict)
-                : of(verdict) + "; it failed " + counts;
     }
 }

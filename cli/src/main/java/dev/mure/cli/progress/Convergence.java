@@ -248,7 +248,7 @@ public final class Convergence {
         boolean followed = sawUpdate || goal == UpdateGoal.Kind.UPDATE;
         return followed && CurrentRollout.state(service) == RolloutState.ROLLOUT_STATE_COMPLETED
                 && service.getRollout().hasVerdict()
-                        ? "verdict: " + VerdictText.withCounts(service.getRollout().getVerdict())
+                        ? "verdict: " + VerdictText.of(service.getRollout().getVerdict())
                         : "";
     }
 

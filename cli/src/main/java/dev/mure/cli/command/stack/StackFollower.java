@@ -217,7 +217,7 @@ public final class StackFollower {
         for (StackServiceView service : stack.getServicesList()) {
             if (service.hasVerdict() && !quiet) {
                 invocation.out()
-                        .append(service.getName() + ": verdict: " + VerdictText.withCounts(service.getVerdict())
+                        .append(service.getName() + ": verdict: " + VerdictText.of(service.getVerdict())
                                 + "\n");
             }
         }

@@ -84,8 +84,7 @@ public final class MoveFollower {
         VolumeMoveView view = completed;
         while (view.getStartingCount() > 0) {
             String starting = String.join("; ", view.getStartingList());
-            // A manager of the previous release lacks the field, and only lists the slot with its error.
-            if (view.getStartFailed() || starting.contains(": ")
+            if (view.getStartFailed()
                     || invocation.environment().time().nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
                 printOutcome(view);
                 throw new CommandException(ExitCode.TIMED_OUT, "not running yet: " + starting + "; see 'mure explain'");

@@ -88,11 +88,11 @@ class VolumeMoveCommandTest {
     }
 
     @Test
-    void failsWithoutWaitingIfThePreviousReleaseListsAnError() {
+    void failsAtTheTimeoutIfThePreviousReleaseOnlyListsAnError() {
         progress(view(VolumeMove.Phase.COMPLETED).addStarting("db.1: no suitable node"));
-        progress(view(VolumeMove.Phase.COMPLETED));
         assertThat(CliRun.of(manager, "volume", "move", "dbdata", "n3")).isEqualTo(new CliRun(ExitCode.TIMED_OUT,
-                "dbdata: moved to n3\n", "mure: not running yet: db.1: no suitable node; see 'mure explain'\n"));
+                "dbdata: starting db.1: no suitable node\ndbdata: moved to n3\n",
+                "mure: not running yet: db.1: no suitable node; see 'mure explain'\n"));
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.mure.manager.planning.judging;
 
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.RequestCountText;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.RolloutState;
@@ -124,10 +123,9 @@ public final class TrafficWatches {
      */
     static Rollout judged(Rollout rollout, TrafficWatch watch, long nowMillis) {
         Rollout.Builder next = rollout.toBuilder().setWatch(watch);
-        // An older leader completes an update without recording the time, so its watch is overdue.
         long overdueMillis = nowMillis - watch.getCompletedClockMillis() - MAX_MILLIS_AFTER_COMPLETION
                 - Math.min(watch.getDependencyDownMillis(), MAX_EXTENSION_MILLIS);
-        if (isCompleted(rollout) && (overdueMillis >= OVERDUE_MILLIS || watch.getCompletedClockMillis() == 0)) {
+        if (isCompleted(rollout) && overdueMillis >= OVERDUE_MILLIS) {
             return end(rollout.toBuilder()).build();
         }
         boolean expired = isCompleted(rollout) && overdueMillis >= 0;
@@ -170,7 +168,7 @@ public final class TrafficWatches {
                 oldRequests == 0
                         ? ""
                         : ", against " + watch.getOldErrors() + " of " + oldRequests + " before the update";
-        return "revision " + rollout.getToRevision() + " failed " + RequestCountText.of(watch.getErrors(), requests)
+        return "revision " + rollout.getToRevision() + " failed " + Verdicts.describeFailed(watch.getErrors(), requests)
                 + fronts + baseline;
     }
 

@@ -99,7 +99,9 @@ public final class Verdicts {
         TrafficVerdict passed = byErrors(rollout, Outcome.PASSED, comparison.requests(), comparison.errors());
         long errors = comparison.errors().ofNew();
         if (comparison.successes() >= Math.max(errors, RevisionComparison.MIN_REQUESTS)) {
-            return passed;
+            return passed.toBuilder()
+                    .setSummary(passed.getSummary() + "; it failed " + describeFailed(errors, passed.getNewRequests()))
+                    .build();
         }
         String summary = errors > 0
                 ? "not judged: " + describeErrors(rollout, comparison)
@@ -112,9 +114,13 @@ public final class Verdicts {
         Tally errors = comparison.errors();
         long ofNew = Math.max(errors.ofNew(), comparison.requests().ofNew());
         long ofOld = Math.max(errors.ofOld(), comparison.requests().ofOld());
-        return "revision " + rollout.getToRevision() + " failed " + errors.ofNew() + " of " + ofNew
-                + (ofNew == 1 ? " request" : " requests") + ", against " + errors.ofOld() + " of " + ofOld
-                + " on the old tasks";
+        return "revision " + rollout.getToRevision() + " failed " + describeFailed(errors.ofNew(), ofNew) + ", against "
+                + errors.ofOld() + " of " + ofOld + " on the old tasks";
+    }
+
+    /** Returns, for example, {@code 2 of 40 requests}. */
+    static String describeFailed(long errors, long requests) {
+        return errors + " of " + requests + (requests == 1 ? " request" : " requests");
     }
 
     private static TrafficVerdict byErrors(Rollout rollout, Outcome outcome, Tally requests, Tally errors) {

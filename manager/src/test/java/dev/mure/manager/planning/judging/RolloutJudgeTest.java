@@ -107,8 +107,8 @@ class RolloutJudgeTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "1000|0|PASSED|revision 2 got 10 % of the requests and gave no errors",
-        "1000|0.2|PASSED|revision 2 got 10 % of the requests and gave 100 of 1000 errors",
+        "1000|0|PASSED|revision 2 got 10 % of the requests and gave no errors; it failed 0 of 500 requests",
+        "1000|0.2|PASSED|revision 2 got 10 % of the requests and gave 100 of 1000 errors; it failed 100 of 500 requests",
         "1000|1|NOT_JUDGED|not judged: revision 2 failed 500 of 500 requests, against 4500 of 4500 on the old tasks",
         "200|0.1|NOT_JUDGED|not judged: revision 2 failed 10 of 100 requests, against 90 of 900 on the old tasks",
         "0|0|NOT_JUDGED|too few requests to judge: revision 2 got 0 of the 100 needed",
@@ -265,7 +265,7 @@ class RolloutJudgeTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "0|10|not judged yet: revision 2 got no requests; watching for up to 10 minutes",
-        "30|65|revision 2 got 50 % of the requests and gave no errors"})
+        "30|65|revision 2 got 50 % of the requests and gave no errors; it failed 0 of 1500 requests"})
     void anOrdinaryUpdateDoesNotWaitForItsVerdict(int delaySeconds, int seconds, String summary) {
         update(2, policy -> policy.setDelay(Durations.fromSeconds(delaySeconds)));
 

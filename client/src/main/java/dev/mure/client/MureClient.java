@@ -250,7 +250,7 @@ public final class MureClient implements AutoCloseable {
      * @param observer receives each progress update
      */
     public RolloutEnd awaitRollout(UpdateServiceResponse update, Duration timeout, Consumer<ServiceProgress> observer) {
-        return awaitRollout(update.getId(), update.getIndex(), UpdateGoals.of(update), timeout, observer);
+        return awaitRollout(update.getId(), update.getIndex(), update.getGoal(), timeout, observer);
     }
 
     /** Waits for a rollback, which counts as completed when the service runs the earlier revision. */

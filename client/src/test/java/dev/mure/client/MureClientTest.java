@@ -63,7 +63,7 @@ class MureClientTest {
     private static final ServiceSpec WEB = ServiceSpec.newBuilder().setName("web").build();
     private static final CreateServiceResponse CREATED = CreateServiceResponse.newBuilder().setId("id").build();
     private static final UpdateServiceResponse UPDATED = UpdateServiceResponse.newBuilder()
-            .setEffect(UpdateServiceResponse.Effect.NEW_REVISION).setRevision(2).build();
+            .setEffect(UpdateServiceResponse.Effect.NEW_REVISION).setRevision(2).setGoal(UpdateGoals.update(2)).build();
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private static MureClient client(ManagerTransport... managers) {

@@ -131,19 +131,15 @@ public final class QueryHandler {
 
     private static AgentResponse inspectPaths(PathList queried, Duration timeout, AgentResponse.Builder response)
             throws InterruptedException {
-        PathList.Builder missing = PathList.newBuilder();
         Map<String, PathCopy> copies = PathInspector.inspect(queried.getPathsList(), timeout);
         for (String path : queried.getPathsList()) {
             PathCopy copy = copies.get(path);
             if (copy == null) {
                 response.addHungPaths(path);
-                continue;
-            }
-            response.addPathCopies(copy);
-            if (copy.getKind() == PathCopy.Kind.MISSING) {
-                missing.addPaths(copy.getPath());
+            } else {
+                response.addPathCopies(copy);
             }
         }
-        return response.setMissingPaths(missing).build();
+        return response.setMissingPaths(PathList.getDefaultInstance()).build();
     }
 }

@@ -7,9 +7,9 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateFileResponse;
-import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdatedService;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -59,12 +59,8 @@ record FileUpdate(FileNoun noun) implements Command {
         ExitCode exitCode = ExitCode.OK;
         for (UpdatedService service : response.getServicesList()) {
             invocation.out().append(service.getName()).append('\n');
-            ExitCode result = ChangeFollower.follow(invocation, service.getName(), UpdateServiceResponse.newBuilder()
-                    .setId(service.getId())
-                    .setEffect(UpdateServiceResponse.Effect.NEW_REVISION)
-                    .setRevision(service.getRevision())
-                    .setIndex(response.getIndex())
-                    .build());
+            ExitCode result = ChangeFollower.follow(invocation, service.getName(), service.getId(), response.getIndex(),
+                    UpdateGoals.update(service.getRevision()));
             exitCode = exitCode == ExitCode.OK ? result : exitCode;
         }
         return exitCode;

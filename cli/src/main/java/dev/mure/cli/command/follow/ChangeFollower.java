@@ -12,7 +12,6 @@ import dev.mure.cli.progress.RolloutStoppedException;
 import dev.mure.cli.progress.ServiceFollower;
 import dev.mure.cli.progress.ServiceWatchSource;
 import dev.mure.cli.progress.TerminalDisplay;
-import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateServiceResponse;
 
@@ -26,7 +25,7 @@ public final class ChangeFollower {
      * @param name the service name as the user typed it
      */
     public static ExitCode follow(Invocation invocation, String name, UpdateServiceResponse updated) {
-        return follow(invocation, name, updated.getId(), updated.getIndex(), UpdateGoals.of(updated));
+        return follow(invocation, name, updated.getId(), updated.getIndex(), updated.getGoal());
     }
 
     /**

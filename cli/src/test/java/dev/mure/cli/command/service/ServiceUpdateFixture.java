@@ -2,9 +2,11 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.client.outcome.UpdateGoals;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.List;
@@ -31,12 +33,16 @@ abstract class ServiceUpdateFixture extends TestWithManager {
 
     /** Stubs the service's current spec, and the effect that an update reports. */
     void stubUpdate(ServiceSpec current, Effect effect) {
+        UpdateGoal goal = switch (effect) {
+            case NEW_REVISION, RESUMED -> UpdateGoals.update(2);
+            default -> UpdateGoals.stable();
+        };
         manager.respond("GetService",
                 GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current))
                         .setIndex(99)
                         .build())
                 .respond("UpdateService",
                         UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(2).setIndex(100)
-                                .setEffect(effect).build());
+                                .setEffect(effect).setGoal(goal).build());
     }
 }

@@ -58,7 +58,7 @@ public final class StateDigest {
         if (record.hasTask()) {
             return record.toBuilder().setTask(normalize(record.getTask())).build();
         }
-        // Older releases drop these, also while the leader still writes them because it has not noticed a downgrade.
+        // A manager may have applied entries on a release that dropped these.
         return record.toBuilder().clearEvents().clearEventHorizon().clearNoOps().build();
     }
 

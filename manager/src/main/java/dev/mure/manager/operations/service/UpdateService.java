@@ -349,8 +349,18 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .build();
         UpdateGoal goal = effect == Effect.UNCHANGED && repeatsUpdate(pending, service)
                 ? UpdateGoals.update(revision)
-                : UpdateGoals.of(response);
+                : goalOf(response);
         return new DecisionResult<>(mutations, Optional.empty(), response.toBuilder().setGoal(goal).build());
+    }
+
+    private static UpdateGoal goalOf(UpdateServiceResponse response) {
+        if (response.getForcedRun() != 0) {
+            return UpdateGoals.run(response.getForcedRun());
+        }
+        return switch (response.getEffect()) {
+            case NEW_REVISION, RESUMED -> UpdateGoals.update(response.getRevision());
+            case SPEC_CHANGED, UNCHANGED, UNRECOGNIZED -> UpdateGoals.stable();
+        };
     }
 
     /** True if the request deploys the image of an update that has not succeeded, whose outcome it then shares. */

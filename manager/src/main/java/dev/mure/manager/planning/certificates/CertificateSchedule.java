@@ -149,11 +149,9 @@ public final class CertificateSchedule {
                         limits.describe(record));
     }
 
-    /** The orders of older releases name no account. */
     private boolean belongsToAccount(AcmeOrder order) {
         String account = CertificateObjects.account(state, directory).map(AcmeAccount::getUrl).orElse("");
-        return order.getDirectory().equals(directory)
-                && (order.getAccount().isEmpty() || order.getAccount().equals(account));
+        return order.getDirectory().equals(directory) && order.getAccount().equals(account);
     }
 
     /** Retains the backoff of orders and the counts, so that removing and adding a domain does not reset them. */

@@ -12,7 +12,7 @@ import org.pcollections.PMap;
 
 /**
  * The objects that {@link StoredData} has changed, as the log has written them. Mutations and snapshots use these, so a
- * conversion changes the effect of no log entry, and never reaches a manager of another release. Immutable.
+ * conversion changes the effect of no log entry, and reaches other managers only if a decision copies it. Immutable.
  */
 record Originals(PMap<Key, Message> byKey) {
 

@@ -30,8 +30,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Converts what earlier releases have stored or reported to the current form, so that no reader of the state needs a
- * fallback. With {@link PrivateParts}, the only code that reads facts from stored sentences.
+ * Converts what earlier releases have stored or reported to the current form, by filling in the fields that an object
+ * itself implies. With {@link PrivateParts}, the only code that reads facts from stored sentences.
  *
  * <p>{@link StateDraft} converts each object that it stores, from a snapshot or from the log, and retains the
  * {@link Originals}. A conversion is idempotent, reads only its object, and changes no version.

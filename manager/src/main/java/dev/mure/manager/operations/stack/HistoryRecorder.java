@@ -9,6 +9,7 @@ import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.service.TaskPolicies;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployedService;
 import dev.mure.v1.Release;
@@ -177,7 +178,9 @@ final class HistoryRecorder {
             StackRollout rollback) {
         for (DeployedService.Builder deployed : entry.getServicesBuilderList()) {
             for (StackStep step : rollback.getStepsList()) {
-                if (step.getTouched() && step.getServiceName().equals(deployed.getSettings().getName())) {
+                // An unfinished job is the undone deployment's, which the rollback only keeps for its log.
+                if (step.getTouched() && step.getDeployed().getUnfinishedRevision() == 0
+                        && step.getServiceName().equals(deployed.getSettings().getName())) {
                     state.serviceByName(step.getServiceName())
                             .filter(service -> !service.getId().equals(deployed.getId()))
                             .ifPresent(service -> deployed.setId(service.getId()).setRevision(step.getRevision()));
@@ -211,8 +214,10 @@ final class HistoryRecorder {
             Optional<Service> service = ownService(state, step);
             if (service.isPresent()) {
                 ServiceSpec spec = new ServiceViews(state).spec(service.get());
+                // The failed job of an inactive profile is nothing to return to.
+                boolean abandoned = JobRuns.isAbandoned(state, service.get(), step.getDeployed());
                 services.add(DeployedService.newBuilder().setId(service.get().getId())
-                        .setRevision(service.get().getRevision())
+                        .setRevision(abandoned ? 0 : service.get().getRevision())
                         .setSettings(spec.toBuilder()
                                 .setTask(TaskPolicies.withPolicies(TaskSpec.getDefaultInstance(), spec.getTask())))
                         .addAllDependsOn(step.getDependsOnList())

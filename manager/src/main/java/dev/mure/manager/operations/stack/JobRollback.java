@@ -111,7 +111,7 @@ record JobRollback(TransactionBuilder transaction) {
             return;
         }
         if (RollbackTargets.replacedAbandonedRun(state, step.build())) {
-            return; // The job's earlier version is beyond a deployer's scope, or no longer retained.
+            return; // The job has no earlier version that is usable, and within a deployer's scope.
         }
         if (rollout.hasDeployScope()) {
             new DeployPolicy(state, rollout.getDeployScope()).checkStep(step.build(), rollout);

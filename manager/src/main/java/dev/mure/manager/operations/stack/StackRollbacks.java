@@ -101,7 +101,7 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         StackRollout.Builder rollback = deployment.toBuilder().clearSteps();
         for (StackStep step : deployment.getStepsList()) {
             Optional<StackStep> furtherBack = RollbackTargets.replacedAbandonedRun(state, step)
-                    ? Optional.of(withEarlierJob(step, deployment))
+                    ? withEarlierJob(step, deployment)
                     : RollbackTargets.forStep(history(), deployment, step).map(good -> withTarget(step, good));
             rollback.addSteps(furtherBack
                     .filter(changed -> isAllowed(StackRollout.newBuilder().addSteps(changed).build(), scope))
@@ -110,13 +110,10 @@ public record StackRollbacks(ClusterState state, NamedObject object) {
         return rollback.build();
     }
 
-    /** Without an earlier version, the job counts as added by the deployment. */
-    private StackStep withEarlierJob(StackStep step, StackRollout deployment) {
-        StackStep.Builder changed = step.toBuilder().clearBefore();
-        RollbackTargets.forJob(history(), deployment, step.getServiceName())
+    private Optional<StackStep> withEarlierJob(StackStep step, StackRollout deployment) {
+        return RollbackTargets.forJob(history(), deployment, step.getServiceName())
                 .flatMap(deployed -> history().revision(deployed).map(revision -> version(deployed, revision)))
-                .ifPresent(changed::setBefore);
-        return changed.build();
+                .map(earlier -> step.toBuilder().setBefore(earlier).build());
     }
 
     private static StackStep withTarget(StackStep step, Revision target) {

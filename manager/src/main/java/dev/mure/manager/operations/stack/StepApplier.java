@@ -80,6 +80,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRollout.Bu
         }
 
         Optional<ServiceVersion> current = service.map(found -> currentVersion(transaction.state(), found, step));
+        boolean wasUnfinished = service.filter(job -> job.hasJob() && !job.hasScheduleStatus()
+                && !JobRuns.isFinished(transaction.state(), job)).isPresent();
         ServiceVersion target = rollingBack ? step.getBefore() : step.getNext();
         ServiceChanges changes = new ServiceChanges(transaction);
         if (removesService) {
@@ -97,7 +99,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRollout.Bu
             changes.update(service.get(), withCurrentReplicas(target, service.get()), needsRerun(service.get(), step));
         }
 
-        recordRollbackTarget(step, current, target);
+        recordRollbackTarget(step, wasUnfinished ? current.map(job -> asAbandoned(job, step)) : current, target);
         step.clearDeployed();
         if (!removesService && target.hasDeployed()) {
             // The result may differ from the plan's, for example in the number that a published port gets.
@@ -107,6 +109,15 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRollout.Bu
                             target.getDeployed().getNamesReplicas()));
         }
         markStarted(step);
+    }
+
+    /** Marks the version of an unfinished job if the step has replaced its run, which may have been started by hand. */
+    private ServiceVersion asAbandoned(ServiceVersion job, StackStep.Builder step) {
+        if (!job.hasDeployed() || serviceOf(step).filter(now -> now.getRevision() != job.getRevision()).isEmpty()) {
+            return job;
+        }
+        return job.toBuilder().setDeployed(job.getDeployed().toBuilder().setUnfinishedRevision(job.getRevision()))
+                .build();
     }
 
     /** Host access that was disabled since is not restored, and that is no change made by hand. */

@@ -270,20 +270,24 @@ public record RollbackTargets(ClusterState state, Service service) {
     }
 
     /**
-     * True if the step's own previous version is a job's run that an earlier rollback has left behind. Restoring it
-     * would make that run count as done, so the job's target is the deployment {@linkplain #forJob in effect before}.
+     * True if the step's own previous version is a job's run that never finished. Restoring it would make that run count
+     * as done, so the job gets {@linkplain #forJob an earlier version}, or else keeps its image.
      */
     public static boolean replacedAbandonedRun(ClusterState state, StackStep step) {
         ServiceVersion before = step.getBefore();
         return step.getTouched() && !step.getGoes() && state.serviceByName(step.getServiceName())
-                .filter(job -> JobRuns.isInAbandonedRun(state, job, before.getRevision(), before.getDeployed()))
+                .filter(job -> !job.hasScheduleStatus()
+                        && JobRuns.isInAbandonedRun(state, job, before.getRevision(), before.getDeployed()))
                 .isPresent();
     }
 
-    /** Returns a job as the last completed deployment before the given one had it; empty if that lacks the job. */
+    /** Returns a job as the last completed deployment before the given one had it, if it could still run like that. */
     public static Optional<DeployedService> forJob(StackHistory history, StackRollout deployment, String job) {
         return history.before(deployment).limit(1).flatMap(earlier -> earlier.getServicesList().stream())
-                .filter(deployed -> deployed.getSettings().getName().equals(job)).findFirst();
+                .filter(deployed -> deployed.getSettings().getName().equals(job)
+                        && history.service(deployed).isPresent()
+                        && history.revision(deployed).filter(found -> isRunnable(history.state(), found)).isPresent())
+                .findFirst();
     }
 
     /** Gives each service of the target its last good release that did not come with one of the undone deployments. */

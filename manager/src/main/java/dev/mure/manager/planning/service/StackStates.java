@@ -3,6 +3,7 @@ package dev.mure.manager.planning.service;
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Stack;
+import dev.mure.v1.StackDeployment;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
@@ -55,8 +56,17 @@ public final class StackStates {
         StackRollout last = stack.getRollout();
         return isInProgress(last) || last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
                 ? Optional.of(last)
-                : lastCompleted(stack).filter(rollout -> rollout.getStepsList().stream()
-                        .anyMatch(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched())));
+                : lastCompleted(stack).filter(rollout -> !isFirst(stack, rollout));
+    }
+
+    /** True if the deployment has found no services of the stack, apart from the jobs of failed attempts. */
+    private static boolean isFirst(Stack stack, StackRollout deployment) {
+        boolean hadCompleted = stack.getHistoryList().stream()
+                .anyMatch(earlier -> earlier.getRolloutIndex() < deployment.getIndex()
+                        && earlier.getOutcome() == StackDeployment.Outcome.COMPLETED);
+        return deployment.getStepsList().stream()
+                .filter(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched()))
+                .allMatch(step -> !hadCompleted && step.getBefore().getDeployed().getUnfinishedRevision() > 0);
     }
 
     /** Adds a warning unless the step has it, because a rollback is planned again when it starts and as it advances. */

@@ -38,7 +38,7 @@ public final class JobRuns {
                 && !isFinished(state, job);
     }
 
-    /** True if the revision belongs to the run that a rollback found unfinished. A rotation continues that run. */
+    /** True if the revision belongs to the run that the settings mark as unfinished. A rotation continues that run. */
     public static boolean isInAbandonedRun(ClusterState state, Service job, long revision, DeployedSettings deployed) {
         long unfinished = deployed.getUnfinishedRevision();
         return job.hasJob() && unfinished > 0

@@ -5,14 +5,19 @@ import static dev.mure.manager.operations.stack.StackScenario.job;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.images.ImageUsage;
 import dev.mure.manager.planning.images.ImageUsers;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.FileVersion;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageView.Usage;
 import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
 import java.time.Duration;
 import java.util.List;
@@ -115,14 +120,89 @@ class StackImageRollbackTest {
     }
 
     @Test
-    void aJobThatOnlyUndoneDeploymentsHadIsRemoved() throws Exception {
+    void aJobWithoutAnEarlierVersionKeepsItsImage() throws Exception {
         shop.service("web", "web:1").deploySuccessfully();
+        deployFailingJob();
+        deployRelease(3);
+
+        assertThat(shop.rollBack().getTargetsList())
+                .contains("shop_migrate: keeps its image; the job is not run again");
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.advance(30).runningImages()).isEqualTo("migrate= web=web:1");
+        assertThat(imageOfJob()).isEqualTo("job:3");
+    }
+
+    @Test
+    void aJobWhoseEarlierVersionCannotRunKeepsItsImage() throws Exception {
+        shop.cluster
+                .put(NamedObject.newBuilder().setId("old").setName("old").setConfig(FileVersion.getDefaultInstance())
+                        .build());
+        defineRelease(1).service("migrate", "job:1", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().addConfigsBuilder().setConfigName("old");
+            return job().apply(spec);
+        }).deploy();
+        shop.advance(2).completeJob("migrate").runToEnd();
+        deployFailingJob();
+        deployRelease(3);
+        shop.cluster.removeObject("old");
+
+        rollBack();
+
+        assertThat(imageOfJob()).isEqualTo("job:3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aJobDoesNotReturnToAManualRunThatFailed(boolean isRetry) throws Exception {
+        deployRelease(1);
+        if (isRetry) {
+            deployFailingJob();
+        }
+        shop.updateManually("migrate", spec -> {
+            spec.getTaskBuilder().setForceUpdate(1).getContainerBuilder().setImage("crash:2");
+            spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+            return spec;
+        }).advance(10);
+        deployRelease(3);
+
+        rollBack();
+
+        assertThat(imageOfJob()).isEqualTo("job:1");
+    }
+
+    @Test
+    void theHistoryDoesNotVouchForAFailedJobOfAnInactiveProfile() throws Exception {
+        deployRelease(1);
+        deployFailingJob();
+        shop.deactivate("migrate").service("web", "web:3").deploySuccessfully();
+        deployRelease(4);
+
+        shop.rollBackTo(3);
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(imageOfJob()).isEqualTo("job:4");
+    }
+
+    @Test
+    void theHistoryDoesNotVouchForAFailedJobThatWasCreatedAgain() throws Exception {
+        deployRelease(1);
+        shop.decide(new RemoveService("shop_migrate"));
+        shop.advance(30);
         deployFailingJob();
         deployRelease(3);
 
         rollBack();
 
-        assertThat(shop.advance(30).runningImages()).isEqualTo("web=web:1");
+        assertThat(imageOfJob()).isEqualTo("job:3");
+    }
+
+    @Test
+    void aFailedFirstAttemptIsNothingToReturnTo() throws Exception {
+        deployFailingJob();
+        deployRelease(3);
+
+        assertThatThrownBy(shop::rollBack).hasMessageContaining("has no earlier deployment to roll back to");
     }
 
     @Test

@@ -26,14 +26,14 @@ class JunitTestkitIT {
                 @org.junit.jupiter.api.Test
                 @dev.mure.testkit.MureCluster(managers = 1, agents = 1)
                 void fails(dev.mure.lab.LocalCluster cluster) {
-                    System.out.println("uses " + cluster.folder());
+                    System.out.println("uses " + cluster.harness().directory());
                     System.out.println("uses " + dev.mure.lab.Distribution.ofThisBuild().launcher());
                     cluster.images().addJava("shop:3", Shop.class, "VERSION=3");
                     cluster.cli().type("mure service create --name shop --health-http / shop:3").succeeded();
-                    System.out.println("tasks before: " + cluster.taskProcesses().size());
+                    System.out.println("tasks before: " + cluster.harness().taskProcesses().size());
                     cluster.powerOff("a1");
                     cluster.powerOff("m1");
-                    System.out.println("tasks after: " + cluster.taskProcesses().size());
+                    System.out.println("tasks after: " + cluster.harness().taskProcesses().size());
                     throw new AssertionError("on purpose");
                 }
             }

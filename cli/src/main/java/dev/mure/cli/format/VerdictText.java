@@ -7,7 +7,7 @@ public final class VerdictText {
 
     private VerdictText() {}
 
-    /** Returns one line, such as {@code passed: revision 5 got 10 % of the requests and gave no errors; it failed 0 of 500 requests}. */
+    /** Returns one line, such as {@code too many errors: revision 5 got 10 % of the requests and gave 8 of 9 errors}. */
     public static String of(TrafficVerdict verdict) {
         String outcome = switch (verdict.getOutcome()) {
             case PASSED -> "passed: ";

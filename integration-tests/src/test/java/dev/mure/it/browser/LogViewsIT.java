@@ -116,7 +116,9 @@ class LogViewsIT {
 
     @Test
     void aRunShowsItsOwnTasksAlsoAfterTheyHaveLeftTheHistory() {
-        cluster.images().add("report:1", "echo begin $MURE_TASK_ID; printf '\\033[31mend\\033[m %s\\n' $MURE_TASK_ID");
+        // The searched texts have a space, so that they cannot match a random task id.
+        cluster.images().add("report:1",
+                "echo it begins $MURE_TASK_ID; printf '\\033[31mit ends\\033[m %s\\n' $MURE_TASK_ID");
         mure("swarm update --task-history-limit 1");
         mure("service create -d --name report --mode replicated-job --schedule @yearly report:1");
         driver.navigate("#/services/report");
@@ -124,26 +126,28 @@ class LogViewsIT {
         for (int number = 1; number <= 3; number++) {
             tasks.add(run("report", number));
         }
-        until(() -> mure("service logs --raw --grep begin report").lines().count() == 3 && cluster.control()
-                .tasks("report").stream().noneMatch(view -> view.getTask().getId().equals(tasks.getFirst())));
+        until(() -> cluster.cli().run("service", "logs", "--raw", "--grep", "it begins", "report").succeeded()
+                .lines().count() == 3
+                && cluster.control().tasks("report").stream()
+                        .noneMatch(view -> view.getTask().getId().equals(tasks.getFirst())));
 
         for (int number = 3; number >= 1; number--) {
             String task = tasks.get(number - 1);
             driver.click(driver.panel("Runs"), "Logs of run " + number);
             driver.assertShows(logs, "of run " + number + ", saved");
-            assertLines("begin " + task, "end " + task);
+            assertLines("it begins " + task, "it ends " + task);
         }
         assertThat(download()).hasContent(mure("service logs --timestamps --run 1 report"))
-                .content().contains("report.1." + tasks.getFirst().substring(0, 12) + "@a1", "\033[31mend");
+                .content().contains("report.1." + tasks.getFirst().substring(0, 12) + "@a1", "\033[31mit ends");
         assertThat(cluster.cli().run("service", "logs", "--run", "4", "report").err()).contains("has no run 4");
 
         driver.click(logs, "All tasks");
-        search("end");
+        search("it ends");
         assertThat(logs.locator(".source"))
                 .hasText(tasks.stream().map(id -> "report.1@a1 " + id.substring(0, 4)).toArray(String[]::new));
         screenshot("log-search-of-runs");
         driver.click(logs.locator(".log > div").first(), "Context");
-        assertLines("begin " + tasks.getFirst(), "end " + tasks.getFirst());
+        assertLines("it begins " + tasks.getFirst(), "it ends " + tasks.getFirst());
         driver.assertShows(logs, "The log begins here.", "No later lines so far.");
     }
 

@@ -13,7 +13,9 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
+import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
+import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Arrival;
@@ -231,6 +233,22 @@ class OneWriterTest {
         shop.cluster.removeNode(node);
         shop.advance(10);
         assertThat(running()).hasSize(1);
+    }
+
+    @Test
+    void everyViewNamesTheLostWriterBeforeATaskThatIsOnlyStopping() throws Exception {
+        shop.service("db", "busy:1", with(NFS, 2, "share_volumes: true"));
+        deploy();
+        String node = running().getFirst().getNodeId();
+        shop.decide(new RemoveService("shop_db"));
+        shop.cluster.nodeDown(node);
+
+        deployDb(NFS, 1, "");
+
+        Task waiting = shop.state().tasksOfService(shop.storedService("db").getId()).getFirst();
+        assertThat(new StartGate(shop.state()).conflictsOf(waiting)).hasSize(2);
+        assertThat(explain().getFirst().getCause()).isEqualTo("writer-lost");
+        assertThat(new TaskProblem(shop.state()).describe(waiting)).contains(node + " is down");
     }
 
     @Test

@@ -178,10 +178,10 @@ final class HistoryRecorder {
             StackRollout rollback) {
         for (DeployedService.Builder deployed : entry.getServicesBuilderList()) {
             for (StackStep step : rollback.getStepsList()) {
-                // An unfinished job is the undone deployment's, which the rollback only keeps for its log.
-                if (step.getTouched() && step.getDeployed().getUnfinishedRevision() == 0
-                        && step.getServiceName().equals(deployed.getSettings().getName())) {
+                if (step.getTouched() && step.getServiceName().equals(deployed.getSettings().getName())) {
+                    // No rollback creates a job without a schedule, so one with a new id is a later deployment's.
                     state.serviceByName(step.getServiceName())
+                            .filter(service -> !service.hasJob() || service.hasScheduleStatus())
                             .filter(service -> !service.getId().equals(deployed.getId()))
                             .ifPresent(service -> deployed.setId(service.getId()).setRevision(step.getRevision()));
                 }
@@ -215,9 +215,9 @@ final class HistoryRecorder {
             if (service.isPresent()) {
                 ServiceSpec spec = new ServiceViews(state).spec(service.get());
                 // The failed job of an inactive profile is nothing to return to.
-                boolean abandoned = JobRuns.isAbandoned(state, service.get(), step.getDeployed());
+                boolean failed = JobRuns.isOutstanding(state, service.get(), step.getDeployed());
                 services.add(DeployedService.newBuilder().setId(service.get().getId())
-                        .setRevision(abandoned ? 0 : service.get().getRevision())
+                        .setRevision(failed ? 0 : service.get().getRevision())
                         .setSettings(spec.toBuilder()
                                 .setTask(TaskPolicies.withPolicies(TaskSpec.getDefaultInstance(), spec.getTask())))
                         .addAllDependsOn(step.getDependsOnList())

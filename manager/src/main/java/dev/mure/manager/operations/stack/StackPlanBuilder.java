@@ -128,6 +128,7 @@ final class StackPlanBuilder {
                 .map(StackStep.Builder::getServiceName).collect(Collectors.toSet());
         unfinished.getStepsList().stream().filter(earlier -> earlier.getTouched() && !isOvertaken(earlier, unfinished))
                 .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), definedServices));
+        steps.values().forEach(this::markUnfinishedJob);
         List<StackStep> ownSteps = steps.values().stream().map(StackStep.Builder::build)
                 .filter(candidate -> transaction.state().serviceByName(candidate.getServiceName())
                         .map(service -> StackLabel.belongsTo(service.getLabelsList(), stack)).orElse(true))
@@ -163,6 +164,19 @@ final class StackPlanBuilder {
         warnings.addAll(ProtectionWarnings.of(transaction.state(), dryRun.mutations()));
         response.addAllWarnings(warnings);
         return planned;
+    }
+
+    /**
+     * Marks the unfinished jobs that no rollback has seen: one of the files that has failed in a run by hand, and one
+     * that a superseded deployment leaves behind.
+     */
+    private void markUnfinishedJob(StackStep.Builder step) {
+        ClusterState state = transaction.state();
+        state.serviceByName(step.getServiceName()).filter(job -> job.hasJob() && step.hasDeployed())
+                .filter(job -> step.hasNext()
+                        ? JobRuns.isOutstanding(state, job, step.getDeployed())
+                        : StackRollbackPlan.isUnfinishedJob(state, step.build()))
+                .ifPresent(job -> step.getDeployedBuilder().setUnfinishedRevision(job.getRevision()));
     }
 
     /** True if a rollback has restored the step's service, and a user has given it another release since. */

@@ -61,12 +61,14 @@ public final class StackStates {
 
     /** True if the deployment has found no services of the stack, apart from the jobs of failed attempts. */
     private static boolean isFirst(Stack stack, StackRollout deployment) {
-        boolean hadCompleted = stack.getHistoryList().stream()
-                .anyMatch(earlier -> earlier.getRolloutIndex() < deployment.getIndex()
-                        && earlier.getOutcome() == StackDeployment.Outcome.COMPLETED);
+        List<StackDeployment> earlier = stack.getHistoryList().stream()
+                .filter(entry -> entry.getRolloutIndex() < deployment.getIndex()).toList();
+        boolean hadCompleted =
+                earlier.stream().anyMatch(entry -> entry.getOutcome() == StackDeployment.Outcome.COMPLETED);
         return deployment.getStepsList().stream()
                 .filter(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched()))
-                .allMatch(step -> !hadCompleted && step.getBefore().getDeployed().getUnfinishedRevision() > 0);
+                .allMatch(step -> !hadCompleted
+                        && earlier.stream().anyMatch(attempt -> attempt.getJobsList().contains(step.getServiceName())));
     }
 
     /** Adds a warning unless the step has it, because a rollback is planned again when it starts and as it advances. */

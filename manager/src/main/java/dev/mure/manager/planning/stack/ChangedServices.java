@@ -71,6 +71,13 @@ public final class ChangedServices {
                 .toList();
     }
 
+    /** True if a container setting was changed by hand, or if the tag has moved, which the record cannot show. */
+    static boolean hasOtherContainer(ClusterState state, Service service, DeployedSettings deployed) {
+        return deployed.getFingerprintsCount() > 0 && (state.currentRevision(service).orElseThrow().getTagMoved()
+                || ManualChanges.changed(deployed, currentSpec(state, service), () -> earlierSpecs(state, service))
+                        .stream().anyMatch(path -> path.startsWith("task.container.")));
+    }
+
     private static ServiceSpec currentSpec(ClusterState state, Service service) {
         return StoredSpec.of(service)
                 .setTask(state.currentRevision(service).orElseGet(Revision::getDefaultInstance).getTask()).build();

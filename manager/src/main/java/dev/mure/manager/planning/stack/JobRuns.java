@@ -2,13 +2,16 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.List;
 
@@ -30,12 +33,40 @@ public final class JobRuns {
                 .anyMatch(task -> current.isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
     }
 
-    /**
-     * True if a rollback found the job unfinished, and neither that run nor a manually started run has finished since.
-     */
+    /** True if the job is marked as unfinished, and neither that run nor a manually started run has finished since. */
     public static boolean isAbandoned(ClusterState state, Service job, DeployedSettings deployed) {
         return job.hasJob() && !job.hasScheduleStatus() && deployed.getUnfinishedRevision() > 0
                 && !isFinished(state, job);
+    }
+
+    /** True if the next deployment with the job runs it even if it is unchanged. */
+    public static boolean isOutstanding(ClusterState state, Service job, DeployedSettings deployed) {
+        return isAbandoned(state, job, deployed)
+                || (hasOnlyFailed(state, job) && ChangedServices.hasOtherContainer(state, job, deployed));
+    }
+
+    /**
+     * True if the job has failed, does not run, and has never succeeded with its current container settings. A failed
+     * repetition does not count, because many jobs succeed only once. Tasks are pruned oldest first, so only a retained
+     * task of the first run proves that none has succeeded.
+     */
+    private static boolean hasOnlyFailed(ClusterState state, Service job) {
+        if (!job.hasJob() || job.hasScheduleStatus() || isFinished(state, job) || isRunning(state, job)) {
+            return false;
+        }
+        List<Long> revisions = state.revisionsOf(job.getId()).stream()
+                .filter(revision -> hasCurrentContainer(state, job, revision)).map(Revision::getNumber).sorted()
+                .toList();
+        List<Task> tasks = state.tasksOfService(job.getId()).stream()
+                .filter(task -> revisions.contains(task.getRevision())).toList();
+        return tasks.stream().anyMatch(task -> task.getRevision() == revisions.getFirst() && TaskStates.hasFailed(task))
+                && tasks.stream().noneMatch(task -> EffectiveTaskState.hasSucceeded(state, task));
+    }
+
+    private static boolean hasCurrentContainer(ClusterState state, Service job, Revision revision) {
+        Revision current = state.currentRevision(job).orElseThrow();
+        TaskSpec aligned = current.getTask().toBuilder().setContainer(revision.getTask().getContainer()).build();
+        return Rotations.isSameRelease(state, job, revision.toBuilder().setTask(aligned).build(), current);
     }
 
     /** True if the revision belongs to the run that the settings mark as unfinished. A rotation continues that run. */

@@ -206,6 +206,14 @@ class StackImageRollbackTest {
     }
 
     @Test
+    void theFailedJobOfAFirstAttemptIsNothingToReturnToEvenIfItIsLeftAlone() throws Exception {
+        deployFailingJob();
+        shop.deactivate("migrate").service("web", "web:3").deploySuccessfully();
+
+        assertThatThrownBy(shop::rollBack).hasMessageContaining("has no earlier deployment to roll back to");
+    }
+
+    @Test
     void aJobReturnsToItsRepairByHand() throws Exception {
         deployRelease(1);
         deployFailingJob();

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -26,6 +28,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,6 +143,67 @@ class StackJobsTest {
         }
 
         assertThat(effects(shop.deploy())).contains("shop_migrate " + effect);
+    }
+
+    private void runByHand(String image) throws RejectedException {
+        shop.updateManually("migrate", spec -> {
+            spec.getTaskBuilder().setForceUpdate(spec.getTask().getForceUpdate() + 1).getContainerBuilder()
+                    .setImage(image);
+            return spec;
+        }).advance(2);
+    }
+
+    /** A job that succeeds only once must not hold up deployments because somebody has repeated it. */
+    @ParameterizedTest
+    @CsvSource({"job:2, fails, CHANGED", "job:2, fails fails, CHANGED", "job:1, fails, UNCHANGED",
+        "job:2, succeeds fails, UNCHANGED", "job:2, fails succeeds fails, UNCHANGED", "job:2, runs, UNCHANGED",
+        "job:2, succeeds fails fails fails fails fails fails, UNCHANGED"})
+    void aRunByHandIsRepeatedIfItsImageHasOnlyFailed(String image, String runs, String effect) throws Exception {
+        for (String run : runs.split(" ", -1)) {
+            runByHand(image);
+            switch (run) {
+                case "fails" -> failRunningJob();
+                case "succeeds" -> shop.completeJob("migrate");
+                default -> {}
+            }
+        }
+
+        assertThat(effects(shop.service("migrate", image, job(), "db").deploy())).contains("shop_migrate " + effect);
+    }
+
+    @Test
+    void aRunByHandIsRepeatedIfTheMovedTagHasOnlyFailed() throws Exception {
+        shop.pushImage("migrate", "sha256:" + "1".repeat(64)).deploy();
+        shop.advance(2).completeJob("migrate").runToEnd();
+        String moved = "sha256:" + "2".repeat(64);
+        shop.decide(
+                new UpdateService(ServiceChanges.request(shop.storedService("migrate"), shop.spec("migrate")).build(),
+                        new ResolvedImage(Optional.of(moved), List.of())));
+        shop.advance(2);
+        failRunningJob();
+
+        assertThat(effects(shop.pushImage("migrate", moved).deploy())).contains("shop_migrate CHANGED");
+    }
+
+    @Test
+    void aFailedJobThatADeploymentHasAdoptedIsLeftAlone() throws Exception {
+        UnaryOperator<ServiceSpec.Builder> seed = spec -> restartingJob(RestartPolicy.Condition.NONE).apply(spec)
+                .addLabels(Label.newBuilder().setKey("com.docker.stack.namespace").setValue("shop"));
+        shop.createStandalone("seed", "crash:1", seed).advance(5);
+        shop.service("seed", "crash:1", seed).service("mailer", "mailer:2").deploySuccessfully();
+
+        assertThat(effects(shop.deploy())).contains("shop_seed UNCHANGED");
+    }
+
+    @Test
+    void aJobWhoseDeploymentWasSupersededIsAwaitedOnceItIsInTheFilesAgain() throws Exception {
+        shop.service("migrate", "crash:2", job(), "db").deploy();
+        shop.advance(1).deactivate("migrate").service("web", "web:2").deploySuccessfully();
+
+        shop.service("migrate", "crash:2", job(), "db").service("web", "web:3", "migrate").deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).endsWith("web=web:2");
     }
 
     @Test

@@ -45,12 +45,13 @@ import dev.mure.v1.StackView;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -67,7 +68,7 @@ final class StackScenario {
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, ResolvedImage> resolvedImages = new TreeMap<>();
-    private final List<String> inactiveServices = new ArrayList<>();
+    private final Set<String> inactiveServices = new TreeSet<>();
     private int lastId;
 
     /**
@@ -81,6 +82,7 @@ final class StackScenario {
 
     StackScenario service(String name, String image, UnaryOperator<ServiceSpec.Builder> change, String... dependsOn) {
         ServiceSpec.Builder spec = change.apply(SpecSamples.redis("shop_" + name, image).toBuilder());
+        inactiveServices.remove("shop_" + name);
         services.put(name, StackService.newBuilder().setSpec(spec)
                 .addAllDependsOn(List.of(dependsOn).stream().map("shop_"::concat).toList()));
         return this;

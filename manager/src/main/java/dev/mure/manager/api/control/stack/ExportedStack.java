@@ -71,7 +71,7 @@ public record ExportedStack(ClusterState state, String name) {
                     .forEach(file -> response.addWarnings("service " + service.getName() + " has another version of "
                             + StackObjects.kindName(file.getKindCase()) + " " + file.getName()
                             + " than the current one; deploying this file gives it the current one"));
-            if (JobRuns.isAbandoned(state, service,
+            if (JobRuns.isOutstanding(state, service,
                     deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))) {
                 response.addWarnings(
                         "job " + service.getName() + " has not completed; deploying this file runs it again");

@@ -47,20 +47,18 @@ record StackDomains(TransactionBuilder transaction, boolean rollingBack) {
         }
     }
 
-    /** Returns the domains that the service of a waiting step serves, and that the other step gives to its own. */
-    List<Domain> passing(StackStep step, StackStep other) {
-        List<Domain> served = transaction.state().serviceByName(step.getServiceName())
-                .map(service -> ServiceDomain.servedBy(transaction.state(), service)).orElse(List.of());
-        // Called for each pair of steps, and most services serve no domain.
-        List<String> claimed = served.isEmpty() ? List.of() : claimedAddresses(other);
-        if (claimed.isEmpty() || other.getServiceName().equals(step.getServiceName())) {
-            return List.of();
-        }
+    /** Returns the domains that the service of a waiting step serves, and that the step takes from it. */
+    List<Domain> released(StackStep step) {
         List<String> kept = claimedAddresses(step);
-        return served.stream()
-                .filter(domain -> claimed.contains(DomainText.address(domain))
-                        && !kept.contains(DomainText.address(domain)))
-                .toList();
+        return transaction.state().serviceByName(step.getServiceName()).stream()
+                .flatMap(service -> ServiceDomain.servedBy(transaction.state(), service).stream())
+                .filter(domain -> !kept.contains(DomainText.address(domain))).toList();
+    }
+
+    /** Returns those of a step's {@linkplain #released released} domains that the other step gives to its service. */
+    List<Domain> passing(List<Domain> released, StackStep other) {
+        List<String> claimed = claimedAddresses(other);
+        return released.stream().filter(domain -> claimed.contains(DomainText.address(domain))).toList();
     }
 
     /** Gives a service back the domains that its step has just removed, because their new owners are not ready. */

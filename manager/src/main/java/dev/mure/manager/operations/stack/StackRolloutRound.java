@@ -11,6 +11,7 @@ import dev.mure.manager.planning.stack.steps.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.StateTime;
+import dev.mure.v1.Domain;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.StackRollout;
@@ -164,10 +165,11 @@ final class StackRolloutRound {
      */
     private List<StackStep.Builder> withDomainSuccessors(StackStep.Builder step, ReadySteps ready) {
         List<StackStep.Builder> steps = new ArrayList<>(List.of(step));
-        if (step.getGoes()) {
-            StackDomains domains = new StackDomains(transaction, isRollback());
+        StackDomains domains = new StackDomains(transaction, isRollback());
+        List<Domain> released = step.getGoes() ? domains.released(step.build()) : List.of();
+        if (!released.isEmpty()) {
             for (StackStep.Builder other : stepsIn(Progress.WAITING)) {
-                if (!domains.passing(step.build(), other.build()).isEmpty()
+                if (!domains.passing(released, other.build()).isEmpty()
                         && ready.waitsOnlyFor(other.build(), step.getServiceName())) {
                     steps.add(other);
                 }

@@ -42,13 +42,15 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRollout.Bu
         }
         boolean rollingBack = StackStates.isRollback(rollout);
         StackDomains domains = new StackDomains(transaction, rollingBack);
-        StackStep waiting = step.build();
-        List<Domain> passing = rollout.getStepsList().stream()
-                .flatMap(other -> domains.passing(waiting, other).stream()).distinct().toList();
+        List<Domain> released = domains.released(step.build());
+        List<Domain> passing = released.isEmpty()
+                ? List.of()
+                : rollout.getStepsList().stream().flatMap(other -> domains.passing(released, other).stream()).distinct()
+                        .toList();
         apply(step);
         domains.retain(step.getServiceName(), passing);
-        if (!rollingBack) {
-            List<String> previousOwners = domains.previousOwners(step.getServiceName());
+        List<String> previousOwners = rollingBack ? List.of() : domains.previousOwners(step.getServiceName());
+        if (!previousOwners.isEmpty()) {
             rollout.getStepsBuilderList().stream().filter(other -> previousOwners.contains(other.getServiceName()))
                     .forEach(this::recordBefore);
         }

@@ -4,7 +4,7 @@ import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
-import dev.mure.manager.operations.NextState;
+import dev.mure.manager.api.common.DryRuns;
 import dev.mure.manager.operations.service.AnonymousVolumes;
 import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ForeignWriters;
@@ -101,7 +101,7 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         ClusterState before = state.get();
         ClusterState after;
         try {
-            after = dryRun(rollback, before, nowMillis);
+            after = DryRuns.stateAfter(rollback, before, nowMillis);
         } catch (RejectedException e) {
             return rollback; // Left to the decision, whose state may be newer.
         }
@@ -125,23 +125,18 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
 
     /** Returns the specs with mounts for which a dry run shows that tasks may start. */
     private static List<ServiceSpec> startedBy(Decision<?> decision, List<ServiceSpec> specs, ClusterState before,
-            long nowMillis) {
+            long nowMillis) throws InterruptedException {
         List<ServiceSpec> mounting =
                 specs.stream().filter(spec -> spec.getTask().getContainer().getMountsCount() > 0).toList();
         if (mounting.isEmpty()) {
             return mounting;
         }
         try {
-            ClusterState after = dryRun(decision, before, nowMillis);
+            ClusterState after = DryRuns.stateAfter(decision, before, nowMillis);
             return mounting.stream().filter(spec -> mayStartTasks(before, after, spec)).toList();
         } catch (RejectedException e) {
             return mounting; // Left to the decision, whose state may be newer.
         }
-    }
-
-    private static ClusterState dryRun(Decision<?> decision, ClusterState before, long nowMillis)
-            throws RejectedException {
-        return NextState.of(before, decision.decide(before, nowMillis).mutations(), nowMillis);
     }
 
     /** True if the service is new, gets a revision or more replicas, resumes its rollout, or waits for its step. */

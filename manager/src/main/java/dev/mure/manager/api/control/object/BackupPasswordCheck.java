@@ -3,10 +3,10 @@ package dev.mure.manager.api.control.object;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.DryRuns;
 import dev.mure.manager.api.common.FanOut;
 import dev.mure.manager.api.common.ReconnectGrace;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -61,8 +61,7 @@ public final class BackupPasswordCheck {
         if (passwords.isEmpty()) {
             return decision;
         }
-        long now = reads.nowMillis();
-        ClusterState updated = NextState.of(state, decision.decide(state, now).mutations(), now);
+        ClusterState updated = DryRuns.stateAfter(decision, state, reads.nowMillis());
         SnapshotQuery query =
                 new SnapshotQuery(agents, new ReconnectGrace(reads::stale), updated, LeaderForwarding.timeLeft());
         List<String> warnings = new ArrayList<>();

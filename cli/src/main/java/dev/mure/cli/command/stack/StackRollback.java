@@ -10,11 +10,15 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanStackRollbackRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.RollBackStackResponse;
+import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure stack rollback}. */
 final class StackRollback implements Command {
+
+    /** The leader may ask the nodes about bind mounts, and tries each step. A retry would only start that again. */
+    private static final Duration DECISION_TIME = Duration.ofSeconds(10);
 
     @Override
     public CommandSpec spec() {
@@ -41,7 +45,8 @@ final class StackRollback implements Command {
         boolean plan = PlanFlags.isPlan(flags);
         RollBackStackResponse response = invocation.client().call(plan
                 ? PlanStackRollbackRequest.newBuilder().setRollback(request).build()
-                : request.setRequest(invocation.newRequestId(0)).build(), RollBackStackResponse.getDefaultInstance());
+                : request.setRequest(invocation.newRequestId(0)).build(), RollBackStackResponse.getDefaultInstance(),
+                DECISION_TIME);
         invocation.warn(response.getWarningsList());
         invocation.err().flush();
         if (response.getUnchanged()) {

@@ -19,18 +19,22 @@ import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackStep;
+import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -40,6 +44,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Queries the nodes for the volumes and bind sources of a request, and extends its decision by the responses. That
@@ -99,6 +104,9 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
     public Decision<RollBackStackResponse> forRollback(Decision<RollBackStackResponse> rollback, String stack,
             long nowMillis) throws InterruptedException {
         ClusterState before = state.get();
+        if (possibleTargets(before, stack).allMatch(task -> BindSources.all(task).isEmpty())) {
+            return rollback; // The dry run would double the time of a large rollback, and find no path to survey.
+        }
         ClusterState after;
         try {
             after = DryRuns.stateAfter(rollback, before, nowMillis);
@@ -109,7 +117,7 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
             return rollback;
         }
         Map<String, ServiceSpec> specs = memberSpecs(after, stack);
-        StackRollout rollout = rolloutOf(after, stack);
+        StackRollout rollout = stackOf(after, stack).getRollout();
         for (StackStep step : rollout.getStepsList()) {
             ServiceVersion target = StackStates.isRollback(rollout) ? step.getBefore() : step.getNext();
             if (target.hasSpec()) {
@@ -117,6 +125,16 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
             }
         }
         return inStack(stack, surveyPaths(specs.values()), rollback);
+    }
+
+    /** Returns the retained revisions of the stack's services, and the versions that its steps have replaced. */
+    private static Stream<TaskSpec> possibleTargets(ClusterState state, String stack) {
+        Stack stored = stackOf(state, stack);
+        return Stream.concat(
+                StackMembers.services(state, stack).stream()
+                        .flatMap(service -> state.revisionsOf(service.getId()).stream()).map(Revision::getTask),
+                Stream.of(stored.getRollout(), stored.getPrevious()).flatMap(rollout -> rollout.getStepsList().stream())
+                        .map(step -> step.getBefore().getSpec().getTask()));
     }
 
     private static <R extends Message> Decision<R> inStack(String stack, SurveyedPaths paths, Decision<R> decision) {
@@ -143,7 +161,7 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
     private static boolean mayStartTasks(ClusterState before, ClusterState after, ServiceSpec spec) {
         Service old = before.serviceByName(spec.getName()).orElse(null);
         Service next = after.serviceByName(spec.getName()).orElse(null);
-        StackRollout deployment = rolloutOf(after, StackLabel.stackOf(spec.getLabelsList()).orElse(""));
+        StackRollout deployment = stackOf(after, StackLabel.stackOf(spec.getLabelsList()).orElse("")).getRollout();
         return old == null || next == null || next.getRevision() != old.getRevision()
                 || next.getReplicated().getReplicas() > old.getReplicated().getReplicas()
                 || !before.rollout(old.getId()).map(Rollout::getState)
@@ -152,9 +170,9 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
                         .anyMatch(step -> step.hasNext() && step.getServiceName().equals(spec.getName())));
     }
 
-    private static StackRollout rolloutOf(ClusterState state, String stack) {
+    private static Stack stackOf(ClusterState state, String stack) {
         return state.objectNamed(NamedObject.KindCase.STACK, stack).orElseGet(NamedObject::getDefaultInstance)
-                .getStack().getRollout();
+                .getStack();
     }
 
     private <R extends Message> Decision<R> withVolumesAndWriters(Decision<R> decision, EmptyStarts emptyStarts,

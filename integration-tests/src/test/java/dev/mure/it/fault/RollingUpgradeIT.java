@@ -49,13 +49,19 @@ class RollingUpgradeIT {
     @Test
     @Tag("ci")
     void upgradesFromThePreviousRelease() {
-        withCluster(PreviousVersion.commit(), RollingUpgradeIT::upgradeAndDowngrade);
+        withCluster(PreviousVersion.commit(), RollingUpgradeIT::upgradeAndDowngradeManagers);
+    }
+
+    @Test
+    @Tag("long")
+    void upgradesAgainAfterAWholeDowngrade() {
+        withCluster(PreviousVersion.commit(), RollingUpgradeIT::upgradeDowngradeAndUpgradeAgain);
     }
 
     @Test
     @EnabledIfSystemProperty(named = "mure.previous", matches = ".+")
     void upgradesFromTheGivenCommit() {
-        withCluster(System.getProperty("mure.previous"), RollingUpgradeIT::upgradeAndDowngrade);
+        withCluster(System.getProperty("mure.previous"), RollingUpgradeIT::upgradeDowngradeAndUpgradeAgain);
     }
 
     @Test
@@ -89,7 +95,7 @@ class RollingUpgradeIT {
     }
 
     /** Changes a domain's port and rolls that back with each mix of releases, none of which prevents a downgrade. */
-    private static void upgradeAndDowngrade(ClusterHarness cluster, Distribution previous) {
+    private static void upgradeAndDowngradeManagers(ClusterHarness cluster, Distribution previous) {
         Distribution current = Distribution.ofThisBuild();
         FaultRounds rounds = roundsOn(cluster);
         MureCli mure = cluster.cli(current);
@@ -101,13 +107,20 @@ class RollingUpgradeIT {
         mure.run("swarm", "update", "--state-quota", "100MiB").succeeded();
         rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
         updateAndRollBackSite(cluster, mure);
-        rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
         rounds.run("managers-downgraded", () -> switchManagersTo(cluster, previous));
         mure.run("service", "update", "--force", "site").succeeded();
         awaitSite(cluster);
+    }
+
+    private static void upgradeDowngradeAndUpgradeAgain(ClusterHarness cluster, Distribution previous) {
+        upgradeAndDowngradeManagers(cluster, previous);
+        Distribution current = Distribution.ofThisBuild();
+        FaultRounds rounds = roundsOn(cluster);
         rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
         rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
-        updateAndRollBackSite(cluster, mure);
+        updateAndRollBackSite(cluster, cluster.cli(current));
+        rounds.run("agents-upgraded-again", () -> switchAgentsTo(cluster, current));
+        rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
         assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(FeatureLevel.MINIMUM);
         assertThat(cluster.reader().cluster().getCluster().getStateQuotaBytes()).as("the quota after older leaders")
                 .isEqualTo(100 << 20);

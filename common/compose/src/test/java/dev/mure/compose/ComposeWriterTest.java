@@ -146,6 +146,9 @@ class ComposeWriterTest {
         for (int i = 0; i < container.getEnvCount(); i++) {
             container.setEnv(i, "ABC".charAt(random.nextInt(3)) + "=" + container.getEnv(i));
         }
+        spec.getTaskBuilder().getPreStopBuilderList()
+                .forEach(hook -> IntStream.range(0, hook.getEnvCount())
+                        .forEach(i -> hook.setEnv(i, "A" + hook.getEnv(i))));
         spec.getTaskBuilder().getNetworksBuilderList()
                 .forEach(network -> network
                         .setTarget(oneOf(List.of("host", "default", "shop_default", "shop_back", "back"), random)));

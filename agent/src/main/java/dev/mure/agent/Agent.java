@@ -230,7 +230,8 @@ final class Agent {
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             NodeReports reports = new NodeReports(nodeName,
                     () -> describeNode(hostDescription, engine.description(), ingress, networks, volumes),
-                    engine::problem, networks::containers, tasks, images, pushedImages, Optional.of(savedLogs));
+                    engine::problem, networks::containers, runtime::knownVolumes, tasks, images, pushedImages,
+                    Optional.of(savedLogs));
             ManagerOrders orders = new ManagerOrders(tasks,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests,
                             disks::space),

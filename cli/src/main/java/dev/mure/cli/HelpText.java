@@ -1,10 +1,10 @@
 package dev.mure.cli;
 
+import dev.mure.cli.command.FlagSpecs;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Ansi.IStyle;
 import picocli.CommandLine.Help.Ansi.Text;
@@ -46,7 +46,7 @@ final class HelpText extends Help {
         return new IParamLabelRenderer() {
             @Override
             public Text renderParameterLabel(ArgSpec option, Ansi ansi, List<IStyle> styles) {
-                return option.type() == boolean.class
+                return !FlagSpecs.needsValue(option)
                         ? Ansi.OFF.text("")
                         : defaultRenderer.renderParameterLabel(option, ansi, styles);
             }

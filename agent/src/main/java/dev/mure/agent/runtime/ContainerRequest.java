@@ -7,6 +7,7 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.VolumeTakeover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,8 @@ import java.util.Optional;
  */
 public record ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
         TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
-        List<IngressPort> endpointPorts, NetworkAttachments attachments, String name, Optional<TaskCommand> attached) {
+        List<IngressPort> endpointPorts, NetworkAttachments attachments, String name, Optional<TaskCommand> attached,
+        VolumeTakeover takeover) {
 
     public ContainerRequest {
         files = List.copyOf(files);
@@ -37,7 +39,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
             TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
             List<IngressPort> endpointPorts, NetworkAttachments attachments) {
         this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login, endpointPorts,
-                attachments, nameOf(serviceName, slot, taskId), Optional.empty());
+                attachments, nameOf(serviceName, slot, taskId), Optional.empty(), VolumeTakeover.getDefaultInstance());
     }
 
     /** Creates a request without secrets, configs, published ports, networks or registry credentials of its own. */
@@ -56,7 +58,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     public ContainerRequest withSpec(ContainerSpec container) {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
-                attachments, name, attached);
+                attachments, name, attached, takeover);
     }
 
     /** Returns a copy whose endpoint ports include this TCP port. */
@@ -67,13 +69,13 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
             ports.add(IngressPort.newBuilder().setTargetPort(target).setProtocol(PortConfig.Protocol.TCP).build());
         }
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login,
-                ports, attachments, name, attached);
+                ports, attachments, name, attached, takeover);
     }
 
     public ContainerRequest withoutLogDriver() {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().clearLogDriver().build(), imageDigest, files, login, endpointPorts, attachments, name,
-                attached);
+                attached, takeover);
     }
 
     /** Returns the task's container spec. */

@@ -48,6 +48,11 @@ public interface ContainerRuntime extends AutoCloseable {
     /** Returns the names of the volumes on this host, excluding anonymous volumes. */
     List<String> listVolumes() throws ContainerRuntimeException, InterruptedException;
 
+    /** Returns those names, sorted, as they were last seen; empty while they are unknown. Does not block. */
+    default Optional<List<String>> knownVolumes() {
+        return Optional.empty();
+    }
+
     /** Returns the container of a task, if it has one. */
     Optional<ExistingContainer> find(NodeScope scope, String taskId)
             throws ContainerRuntimeException, InterruptedException;

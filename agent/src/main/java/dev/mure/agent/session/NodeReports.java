@@ -10,6 +10,7 @@ import dev.mure.v1.Hello;
 import dev.mure.v1.ImageInventory;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.ServiceIds;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -20,9 +21,11 @@ import java.util.function.Supplier;
  * @param description the node description; a change starts a new session
  * @param problem the reason why the node cannot run tasks; empty if it can
  * @param containers the standalone containers in attachable networks; empty while they are unknown
+ * @param volumes the names of the engine's volumes; empty while they are unknown
  */
 public record NodeReports(String nodeName, Supplier<NodeDescription> description, Supplier<String> problem,
-        Supplier<Optional<AttachedContainers>> containers, TaskRegistry tasks, ImageCleanup images,
+        Supplier<Optional<AttachedContainers>> containers, Supplier<Optional<List<String>>> volumes, TaskRegistry tasks,
+        ImageCleanup images,
         PushedImageStore pushedImages, Optional<SavedLogs> savedLogs) {
 
     Hello.Builder hello() {
@@ -45,6 +48,7 @@ public record NodeReports(String nodeName, Supplier<NodeDescription> description
     final class Heartbeats {
 
         private Optional<AttachedContainers> sentContainers = Optional.empty();
+        private Optional<List<String>> sentVolumes = Optional.empty();
         private Set<String> sentLogs = Set.of();
 
         /** @param due false if statuses were just sent, so that only news needs a heartbeat */
@@ -60,6 +64,10 @@ public record NodeReports(String nodeName, Supplier<NodeDescription> description
             attached.filter(_ -> changed).ifPresent(heartbeat::setContainers);
             inventory.ifPresent(heartbeat::setImages);
             sentContainers = attached;
+            Optional<List<String>> names = volumes.get();
+            names.filter(_ -> !names.equals(sentVolumes))
+                    .ifPresent(current -> heartbeat.getVolumesBuilder().addAllNames(current));
+            sentVolumes = names;
             Set<String> logs = savedLogs.map(SavedLogs::serviceIds).orElse(Set.of());
             if (!logs.equals(sentLogs)) {
                 heartbeat.setSavedLogs(ServiceIds.newBuilder().addAllIds(logs));

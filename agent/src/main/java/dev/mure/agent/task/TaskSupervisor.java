@@ -259,7 +259,7 @@ final class TaskSupervisor implements Runnable {
                         ? Optional.of(RegistryLogins.of(assignment.getRegistryLogin()))
                         : Optional.empty(),
                 assignment.getEndpointPortsList(),
-                networks.attach(assignment), taskName(assignment), attached);
+                networks.attach(assignment), taskName(assignment), attached, assignment.getVolumeTakeover());
     }
 
     private static String taskName(Assignment assignment) {

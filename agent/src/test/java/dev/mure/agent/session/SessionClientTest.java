@@ -419,8 +419,9 @@ class SessionClientTest {
             pushedImages.start(dialer, registry::pushedImagesInUse);
             AgentVolumes volumes = new AgentVolumes(new NodeScope("cluster", "node"), runtime, directory,
                     (_, _) -> new CompletableFuture<>(), outbox::report);
-            NodeReports reports = new NodeReports("worker", () -> description, () -> "", Optional::empty, registry,
-                    cleanup, pushedImages, Optional.empty());
+            NodeReports reports =
+                    new NodeReports("worker", () -> description, () -> "", Optional::empty, Optional::empty, registry,
+                            cleanup, pushedImages, Optional.empty());
             ManagerOrders orders = new ManagerOrders(registry,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
                             pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance(), List::of),

@@ -2,7 +2,7 @@ package dev.mure.cli.command;
 
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
-
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -58,6 +58,24 @@ public final class FlagSpecs {
                 .hideParamSyntax(true).paramLabel("")
                 .description(description).build());
         return this;
+    }
+
+    /** Adds a flag that is {@code true} by itself, and takes any other text after an equals sign. */
+    public FlagSpecs flagOrValue(String name, String description) {
+        spec.addOption(optionBuilder("", name).type(String.class).arity("0..1").paramLabel("")
+                .preprocessor((arguments, _, _, info) -> {
+                    // The next argument is not its value.
+                    if (" ".equals(info.get("separator"))) {
+                        arguments.push("true");
+                    }
+                    return false;
+                }).description(description).build());
+        return this;
+    }
+
+    /** True if the flag cannot stand by itself. */
+    public static boolean needsValue(ArgSpec option) {
+        return option.arity().min() > 0 || option.isPositional();
     }
 
     /** Adds {@code --plan}, and the flag that reports its result to scripts. */

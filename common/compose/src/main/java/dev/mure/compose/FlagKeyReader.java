@@ -70,9 +70,8 @@ record FlagKeyReader(FlagKeys section) {
 
     /** Returns the values of the flag. An empty string, such as the result of an unset variable, counts as absent. */
     private static List<String> texts(FlagKeys.Key key, YamlValue value) {
-        boolean takesList = key.kind() == FlagKeys.Kind.REPEATED || key.kind() == FlagKeys.Kind.COMMA_SEPARATED;
         List<String> texts = new ArrayList<>();
-        for (YamlValue item : takesList && !value.isMapping() ? value.items() : List.of(value)) {
+        for (YamlValue item : key.kind().takesList() && !value.isMapping() ? value.items() : List.of(value)) {
             if (item.isMapping()) {
                 throw item.error("expected a value as --" + key.name() + " takes it, not KEY: VALUE:"
                         + " put it in quotes if it is one");
@@ -84,12 +83,13 @@ record FlagKeyReader(FlagKeys section) {
             if (!text.isEmpty()) {
                 texts.add(switch (key.kind()) {
                     case BOOLEAN -> String.valueOf(Scalars.parseBoolean(item));
+                    case BOOLEAN_OR_PATHS -> text.contains("/") ? text : String.valueOf(Scalars.parseBoolean(item));
                     case DURATION -> text.matches("[0-9.]+") ? text + 's' : text;
                     case TEXT, COMMA_SEPARATED, REPEATED -> text;
                 });
             }
         }
-        return key.kind() == FlagKeys.Kind.COMMA_SEPARATED && !texts.isEmpty()
+        return key.kind() != FlagKeys.Kind.REPEATED && texts.size() > 1
                 ? List.of(String.join(",", texts))
                 : texts;
     }

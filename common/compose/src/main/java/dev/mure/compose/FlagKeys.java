@@ -33,8 +33,14 @@ public record FlagKeys(List<Key> keys, Map<String, String> composeKeys, List<Str
         DURATION,
         /** One value with commas, or a list of its parts. */
         COMMA_SEPARATED,
+        /** A boolean, or absolute paths as for {@link #COMMA_SEPARATED}. */
+        BOOLEAN_OR_PATHS,
         /** One value or a list. */
-        REPEATED
+        REPEATED;
+
+        public boolean takesList() {
+            return this == COMMA_SEPARATED || this == BOOLEAN_OR_PATHS || this == REPEATED;
+        }
     }
 
     /**

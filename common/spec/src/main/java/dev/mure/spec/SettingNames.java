@@ -25,6 +25,7 @@ public final class SettingNames {
             entry("image_digest", IMAGE_DIGEST),
             entry("labels", "label"),
             entry("replicated_job.total_completions", "replicas"),
+            entry("shared_targets", "share-volumes"),
             entry("schedule.cron", "schedule"),
             entry("schedule.time_zone", "schedule-timezone"),
             entry("endpoint.mode", "endpoint-mode"),

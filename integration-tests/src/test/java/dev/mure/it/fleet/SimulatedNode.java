@@ -116,8 +116,9 @@ final class SimulatedNode implements AutoCloseable {
                             0));
             AgentVolumes volumes = new AgentVolumes(new NodeScope(clusterId, id), runtime, directory.resolve("agent"),
                     (_, _) -> new CompletableFuture<>(), outbox::report);
-            NodeReports reports = new NodeReports(name, () -> description, () -> "", Optional::empty, tasks, images,
-                    pushedImages, Optional.empty());
+            NodeReports reports =
+                    new NodeReports(name, () -> description, () -> "", Optional::empty, Optional::empty, tasks, images,
+                            pushedImages, Optional.empty());
             ManagerOrders orders = new ManagerOrders(tasks,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
                             _ -> RequestsCounted.getDefaultInstance(), List::of),

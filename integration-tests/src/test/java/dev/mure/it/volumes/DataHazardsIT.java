@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.volumes.TypedStack.Container;
+import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,11 @@ class DataHazardsIT {
     private static final String ON_NFS =
             ON_VOLUME.replace("data: {}", "data: {driver_opts: {type: nfs, o: bind, device: EXPORT}}");
 
+    private static final String UNMOUNTED = ON_VOLUME.replace("\"data:/data\"", "");
+    /** Without replicas, so that only databases run. */
+    private static final String SIDECAR =
+            "  backup: {image: 'bb:1', volumes: ['data:/backup/db'], deploy: {replicas: 0}}";
+
     /** What a user does to a running database, or what happens to it. The step gets its container. */
     record Hazard(String name, String file, BiConsumer<TypedStack, Container> step) {}
 
@@ -78,7 +84,20 @@ class DataHazardsIT {
             new Hazard("its volume is deleted and filled again", ON_VOLUME, DataHazardsIT::deleteAndRefill),
             new Hazard("its volume is renamed", ON_VOLUME, (stack, _) -> stack.assertRefused(
                     stack.deploy(ON_VOLUME.replace("data:/", "other:/").replace("data: {}", "other: {}")),
-                    "STACK_data", "volume-elsewhere")));
+                    "STACK_data", "service scale STACK_db=0")),
+            new Hazard("a sidecar writes its volume", START_FIRST.replace("services:", "services:\n" + SIDECAR),
+                    DataHazardsIT::updateAndRollBack),
+            new Hazard("a second service on its volume", ON_VOLUME,
+                    (stack, _) -> createTwin(stack, "source=STACK_data")),
+            new Hazard("a second service on its directory", ON_DIRECTORY,
+                    (stack, _) -> createTwin(stack, "type=bind,source=" + VolumeHosts.LOCAL + "/STACK")),
+            new Hazard("it is renamed without --prune", ON_VOLUME, DataHazardsIT::rename),
+            new Hazard("its directory becomes a volume", ON_DIRECTORY, (stack, _) -> leaveData(stack, ON_VOLUME)),
+            new Hazard("its volume becomes a directory", ON_VOLUME, (stack, _) -> leaveData(stack, ON_DIRECTORY)),
+            new Hazard("its mount is removed", ON_VOLUME, (stack, _) -> leaveData(stack, UNMOUNTED)),
+            new Hazard("its target changes", ON_VOLUME,
+                    (stack, _) -> leaveData(stack, ON_VOLUME.replace(":/data", ":/var/lib/redis"))),
+            new Hazard("an update without a mount", UNMOUNTED, DataHazardsIT::updateAndRollBack));
 
     private static final List<Mistake> MISTAKES = List.of(
             new Mistake("a misspelt external volume",
@@ -160,6 +179,30 @@ class DataHazardsIT {
             stack.assertRefused(stack.type("service scale -d STACK_db=2"), "share-volumes");
         }
         assertThat(stack.running()).containsExactly(db);
+    }
+
+    private static void createTwin(TypedStack stack, String source) {
+        stack.assertRefused(
+                stack.type("service create -d --name STACK_twin --mount " + source + ",target=/data redis:7"),
+                "allows one writer", "share-volumes");
+    }
+
+    private static void rename(TypedStack stack, Container db) {
+        CliResult deployment = stack.deploy(ON_VOLUME.replace("  db:", "  redis:"));
+        if (!stack.usesDocker()) {
+            stack.assertRefused(deployment, "--prune");
+            return;
+        }
+        deployment.succeeded();
+        CommandWaits.awaiting("the new task waits").untilAsserted(
+                () -> assertThat(stack.mure("explain STACK_redis").out()).contains("only one task may write"));
+        assertThat(stack.running()).containsExactly(db);
+        stack.type("service rm STACK_db").succeeded();
+        List<Container> _ = stack.awaitReplaced(1, List.of(db));
+    }
+
+    private static void leaveData(TypedStack stack, String file) {
+        stack.assertRefused(stack.deploy(file), "which has data on", "service scale STACK_db=0");
     }
 
     private static void cutOff(TypedStack stack, Container db) {

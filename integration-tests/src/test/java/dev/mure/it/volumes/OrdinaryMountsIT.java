@@ -66,7 +66,8 @@ class OrdinaryMountsIT {
                 new SetUp("a site with uploads in a VOLUME", file(service("web", "site:1", 2, "files:/www") + routed),
                         2, Expect.TOGETHER, Expect.START_FIRST),
                 new SetUp("workers that share a volume",
-                        file(service("web", "bb:1", 1, "files:/data") + service("worker", "bb:1", 2, "files:/data")),
+                        file(service("web", "bb:1", 1, "files:/data") + service("worker", "bb:1", 2, "files:/data")
+                                + "    environment: {ROLE: worker}\n"),
                         3, Expect.TOGETHER, Expect.START_FIRST),
                 new SetUp("a log directory", file(service("web", "bb:1", 1, WRITTEN + ":/app/logs")), 1,
                         Expect.START_FIRST, Expect.MOVES),

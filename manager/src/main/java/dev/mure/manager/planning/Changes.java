@@ -104,7 +104,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
                 .forEach(id -> after.tasksOfService(id).forEach(task -> tasks.add(task.getId())));
         blockedByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         blockedByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
-        for (String id : ExclusivityChanges.serviceIds(before, delta, after)) {
+        for (String id : MountClassChanges.serviceIds(before, delta, after)) {
             services.add(id);
             // The task of a steady slot runs where it is, whichever mounts are exclusive.
             after.tasksOfSlots(id, after.slotIndex(id).unsteady()).stream().filter(TaskStates::isDesired)

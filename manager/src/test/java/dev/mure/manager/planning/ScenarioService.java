@@ -7,6 +7,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.RestartPolicy;
@@ -84,7 +85,8 @@ final class ScenarioService {
     private static Mutation.Builder[] revision(long number, TaskSpec.Builder spec, Service.Builder service) {
         return new Mutation.Builder[]{
             Mutation.newBuilder()
-                    .setPutRevision(Revision.newBuilder().setServiceId(ID).setNumber(number).setTask(spec)),
+                    .setPutRevision(Revision.newBuilder().setServiceId(ID).setNumber(number).setTask(spec)
+                            .setImageDetails(ImageDetails.getDefaultInstance())),
             Mutation.newBuilder().setPutService(service.setRevision(number))};
     }
 

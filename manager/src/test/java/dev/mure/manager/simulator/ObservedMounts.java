@@ -1,9 +1,8 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
-import dev.mure.v1.Revision;
+import dev.mure.v1.MountClass;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
@@ -40,23 +39,15 @@ final class ObservedMounts {
         if (service.hasJob() || service.hasShareVolumes()) {
             return !service.hasJob() && !service.getShareVolumes();
         }
-        List<Mount> mounts = ObservedTasks.spec(state, task).getContainer().getMountsList();
-        return mounts.stream().anyMatch(mount -> mount.getTarget().equals("/data"))
-                && service.getEndpoint().getDomainsCount() == 0 && !hasOtherWriter(state, service, mounts)
-                && state.revisionsOf(service.getId()).stream().noneMatch(Revision::getReplicasShareData);
-    }
-
-    private static boolean hasOtherWriter(ClusterState state, Service service, List<Mount> mounts) {
-        List<Label> stack = stackLabel(service);
-        return !stack.isEmpty() && state.services().stream()
-                .filter(other -> !other.equals(service) && !other.hasJob() && !other.getRemoved()
-                        && stackLabel(other).equals(stack))
-                .flatMap(other -> state.currentRevision(other).stream())
-                .anyMatch(revision -> revision.getTask().getContainer().getMountsList().equals(mounts));
-    }
-
-    private static List<Label> stackLabel(Service service) {
-        return service.getLabelsList().stream().filter(label -> label.getKey().equals("com.docker.stack.namespace"))
-                .toList();
+        // Only the class that commands show tells of an image that is unknown, and of tasks that have shared before.
+        List<MountClass.Reason> shown = state.revision(service.getId(), task.getRevision()).orElseThrow()
+                .getMountClassesList().stream().map(MountClass::getReason).toList();
+        boolean several = service.hasCreatedWithSeveralReplicas()
+                ? service.getCreatedWithSeveralReplicas()
+                : service.hasGlobal() || service.getReplicated().getReplicas() > 1;
+        return shown.contains(MountClass.Reason.UNKNOWN_IMAGE) || (ObservedTasks.spec(state, task).getContainer()
+                .getMountsList().stream().anyMatch(mount -> mount.getTarget().equals("/data"))
+                && !(several && service.getEndpoint().getDomainsCount() > 0)
+                && !shown.contains(MountClass.Reason.REPLICAS_SHARE));
     }
 }

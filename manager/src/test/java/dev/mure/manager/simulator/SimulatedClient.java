@@ -174,6 +174,8 @@ final class SimulatedClient {
             simulation.volumes().randomize(spec);
         }
         spec.getContainerBuilder().addAllMounts(mounts);
+        // These histories are about services that use the same data at once, which twins would not.
+        spec.getContainerBuilder().addArgs(id);
         simulation.networks().randomize(state, spec);
         simulation.files().randomize(state, spec);
         if (random.nextInt(4) == 0) {

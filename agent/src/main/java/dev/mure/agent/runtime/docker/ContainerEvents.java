@@ -70,7 +70,7 @@ final class ContainerEvents implements AutoCloseable {
                     + timestamp(to) + "&filters=" + URLEncoder.encode(filters, StandardCharsets.UTF_8),
                     response -> new BufferedReader(
                             new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)).lines()
-                            .anyMatch(event -> containerId(event).equals(containerId)));
+                            .anyMatch(event -> actorId(event).equals(containerId)));
         } catch (EngineApiException e) {
             log.debug("Cannot determine whether container {} received a signal", containerId, e);
             return false;
@@ -130,7 +130,7 @@ final class ContainerEvents implements AutoCloseable {
         subscriptions.values().forEach(subscription -> subscription.wakeups.release());
         BufferedReader lines = new BufferedReader(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-            Subscription subscription = subscriptions.get(containerId(line));
+            Subscription subscription = subscriptions.get(actorId(line));
             if (subscription != null) {
                 subscription.wakeups.release();
             }
@@ -138,8 +138,8 @@ final class ContainerEvents implements AutoCloseable {
         throw new EOFException("the engine closed the event stream");
     }
 
-    /** Returns the id of an event's container; empty for a malformed event, which must not abort the stream. */
-    static String containerId(String event) {
+    /** Returns the id of an event's container or volume; empty for a malformed event, which must not abort the stream. */
+    static String actorId(String event) {
         try {
             return JsonParser.parseString(event) instanceof JsonObject object
                     && object.get("Actor") instanceof JsonObject actor

@@ -23,6 +23,8 @@ final class ContainerLabels {
     static final String SERVICE_ID = "dev.mure.service.id";
     static final String SERVICE_NAME = "dev.mure.service.name";
     static final String SLOT = "dev.mure.slot";
+    /** The anonymous volumes of an earlier task that the container mounts, separated by commas. */
+    static final String TAKEN_OVER_VOLUMES = "dev.mure.taken-over-volumes";
     /** The spec's start interval in nanoseconds, if it is above the default. Engines before 25 do not store it. */
     private static final String START_INTERVAL = "dev.mure.health.start-interval";
 

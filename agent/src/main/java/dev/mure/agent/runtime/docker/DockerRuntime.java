@@ -83,6 +83,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final HealthWatcher health;
     private volatile Instant checksCountFrom = Instant.MIN;
     private final DockerVolumeHost volumes;
+    private final VolumeWatcher volumeWatcher;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
     private final AtomicBoolean swarmWarningLogged = new AtomicBoolean();
@@ -133,6 +134,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.imageInspector = new ImageInspector(engine, digests, pulled);
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, pullTimeouts);
         this.volumes = new DockerVolumeHost(engine, address);
+        this.volumeWatcher = new VolumeWatcher(engine);
         this.events = new ContainerEvents(engine);
         this.containerInspector =
                 new ContainerInspector(engine, containers, sharesFileSystem(), this::countsFailedCheck);
@@ -255,6 +257,11 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
+    public Optional<List<String>> knownVolumes() {
+        return volumeWatcher.names();
+    }
+
+    @Override
     public Optional<ExistingContainer> find(NodeScope scope, String taskId)
             throws ContainerRuntimeException, InterruptedException {
         return containerInspector.list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
@@ -270,9 +277,10 @@ public final class DockerRuntime implements ContainerRuntime {
             throws ContainerRuntimeException, InterruptedException {
         files.write(request.taskId(), request.files());
         try {
-            return containers.prepare(scope, nodeSocket
+            ExistingContainer created = containers.prepare(scope, nodeSocket
                     .map(socket -> request.withSpec(EngineSocket.replaceMounts(request.spec(), socket)))
                     .orElse(request), onRegistryProblem);
+            return request.spec().getMountsCount() == 0 ? created : withImageVolumes(created);
         } catch (EngineApiException e) {
             if (e.status() == CONFLICT) {
                 // Created by an earlier call whose response was lost.
@@ -280,6 +288,14 @@ public final class DockerRuntime implements ContainerRuntime {
             }
             throw new ContainerRuntimeException(EngineErrors.classifyCreate(e.status(), e.reason()), e.reason(), e);
         }
+    }
+
+    /** The classes of a task's mounts may depend on these, and decide whether it starts beside its predecessor. */
+    private ExistingContainer withImageVolumes(ExistingContainer created)
+            throws ContainerRuntimeException, InterruptedException {
+        return new ExistingContainer(created.container(), created.state(), created.health(), created.imageDigest(),
+                created.ports(), containerInspector.inspectRaw(created.container())
+                        .map(ContainerInspection::imageVolumes).orElse(List.of()));
     }
 
     @Override
@@ -371,7 +387,9 @@ public final class DockerRuntime implements ContainerRuntime {
 
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        List<String> takenOver = containerInspector.query(container).map(TakenOverVolumes::of).orElse(List.of());
         containers.remove(container.id());
+        new TakenOverVolumes(engine).removeUnused(takenOver);
         exits.onRemoved(container);
         volumes.onRemoved(container.id());
         files.delete(container.taskId());
@@ -418,6 +436,7 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public void close() {
         events.close();
+        volumeWatcher.close();
         engine.close();
         files.close();
     }

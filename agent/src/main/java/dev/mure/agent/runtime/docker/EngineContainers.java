@@ -220,7 +220,7 @@ final class EngineContainers {
         permits.acquire();
         try {
             requireRelabelledSources(image, scope, request);
-            return Optional.of(create(image, scope, request));
+            return Optional.of(create(image, scope, new TakenOverVolumes(engine).addTo(request, scope, image)));
         } catch (EngineApiException e) {
             if (EngineErrors.isMissingImage(e.status(), e.reason())) {
                 return Optional.empty();

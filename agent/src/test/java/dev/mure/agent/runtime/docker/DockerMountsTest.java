@@ -9,13 +9,16 @@ import com.google.protobuf.TextFormat;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.VolumeTakeover;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +30,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests mounts as seen from inside a container. */
 @Tag("long")
@@ -94,6 +99,50 @@ class DockerMountsTest {
         assertThat(runAndGetOutput(READ, "mounts { type: VOLUME source: 'left' target: '/data' }"))
                 .containsExactly("ended in time");
         runtime.remove(foreign);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"db:1, '', true", "db:2, /data, true", "db:2, '', false"})
+    void aTaskTakesOverAnAnonymousVolumeWhichLeavesWithItsLastContainer(String image, String lastingPath,
+            boolean takenOver) throws Exception {
+        engine.loadImage("db:1", "amd64", "/data");
+        engine.loadImage("db:2", "amd64", "/data/");
+        List<String> before = volumes();
+        ContainerRef first =
+                runtime.prepare(SCOPE, request("db:1", "echo kept >/data/file", VolumeTakeover.newBuilder()))
+                        .container();
+        ExistingContainer second = runtime.prepare(SCOPE, request(image, READ,
+                VolumeTakeover.newBuilder().setTaskId(first.taskId()).addPaths("/data").addLastingPaths(lastingPath)));
+        assertThat(second.imageVolumes()).as("before the task starts").singleElement().asString().startsWith("/data");
+
+        runtime.start(first);
+        runtime.await(first);
+        runtime.remove(first);
+        runtime.start(second.container());
+        runtime.await(second.container());
+
+        assertThat(runtime.logs(second.container(), 10)).contains(takenOver ? "kept" : "nothing");
+        runtime.remove(second.container());
+        assertThat(volumes()).containsExactlyInAnyOrderElementsOf(before);
+    }
+
+    private static ContainerRequest request(String image, String script, VolumeTakeover.Builder takeover)
+            throws Exception {
+        ContainerRequest plain = request(script, "mounts { type: TMPFS target: '/scratch' }");
+        return new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), 1, 1,
+                plain.withSpec(plain.spec().toBuilder().setImage(image).build()).task(), Optional.empty(), List.of(),
+                Optional.empty(), List.of(), NetworkAttachments.NONE, plain.name(), Optional.empty(), takeover.build());
+    }
+
+    @Test
+    void followsTheNamesOfTheEnginesVolumes() throws Exception {
+        await().atMost(TIMEOUT).until(() -> runtime.knownVolumes().isPresent());
+
+        String _ = engine.docker("volume", "create", "watched");
+        await().atMost(TIMEOUT).until(() -> runtime.knownVolumes().orElseThrow().contains("watched"));
+
+        runtime.deleteVolume("watched");
+        await().atMost(TIMEOUT).until(() -> !runtime.knownVolumes().orElseThrow().contains("watched"));
     }
 
     @Test

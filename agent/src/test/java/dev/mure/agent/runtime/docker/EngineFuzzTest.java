@@ -45,9 +45,9 @@ class EngineFuzzTest {
         List<String> seeds =
                 List.of("{\"status\":\"health_status: healthy\",\"Actor\":{\"ID\":\"abc\",\"Attributes\":{}}}",
                         "{\"Actor\":{\"ID\":[\"abc\"]}}", "{\"Actor\":{\"ID\":null}}", "[]");
-        Fuzz.allowing().fuzzStrings(seeds, ContainerEvents::containerId);
-        assertThat(ContainerEvents.containerId(seeds.getFirst())).isEqualTo("abc");
-        seeds.subList(1, seeds.size()).forEach(event -> assertThat(ContainerEvents.containerId(event)).isEmpty());
+        Fuzz.allowing().fuzzStrings(seeds, ContainerEvents::actorId);
+        assertThat(ContainerEvents.actorId(seeds.getFirst())).isEqualTo("abc");
+        seeds.subList(1, seeds.size()).forEach(event -> assertThat(ContainerEvents.actorId(event)).isEmpty());
     }
 
     @Test

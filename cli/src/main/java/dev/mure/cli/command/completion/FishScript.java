@@ -1,5 +1,6 @@
 package dev.mure.cli.command.completion;
 
+import dev.mure.cli.command.FlagSpecs;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
@@ -39,7 +40,7 @@ final class FishScript {
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!option.hidden()) {
                 appendLine(guard,
-                        names(option) + (option.arity().max() > 0 && option.type() != boolean.class ? " -r" : ""),
+                        names(option) + (FlagSpecs.needsValue(option) ? " -r" : ""),
                         String.join(" ", option.description()));
             }
         }

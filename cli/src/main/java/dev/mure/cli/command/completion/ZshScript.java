@@ -1,5 +1,6 @@
 package dev.mure.cli.command.completion;
 
+import dev.mure.cli.command.FlagSpecs;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,7 +108,7 @@ final class ZshScript {
         String prefix = repeated ? "*" : "(" + String.join(" ", option.names()) + ")";
         String explanation = "[" + String.join(" ", option.description()).replace("\\", "\\\\").replace("[", "\\[")
                 .replace("]", "\\]") + "]";
-        if (option.type() == boolean.class) {
+        if (!FlagSpecs.needsValue(option)) {
             return quote(prefix + name + explanation);
         }
         String label = option.paramLabel();

@@ -63,7 +63,9 @@ final class ExtensionSchema {
         String label = FlagDescription.of(option).label();
         String help = table.helpOfKey(String.join(" ", option.description()));
         json.name(key).beginObject().name("description").value(label.isEmpty() ? help : label + ": " + help);
-        if (label.isEmpty()) {
+        if (label.isEmpty() && ExtensionTable.takesList(option)) {
+            writeTypes("boolean", "string", "array", "null");
+        } else if (label.isEmpty()) {
             writeTypes("boolean", "string", "null");
         } else if (ExtensionTable.takesList(option)) {
             writeTypes("string", "number", "array", "null");

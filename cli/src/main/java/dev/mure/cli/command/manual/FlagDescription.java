@@ -1,5 +1,6 @@
 package dev.mure.cli.command.manual;
 
+import dev.mure.cli.command.FlagSpecs;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -27,7 +28,7 @@ record FlagDescription(List<String> names, String label, String defaultValue, St
 
     static FlagDescription of(OptionSpec option) {
         List<String> names = Arrays.stream(option.names()).sorted(Comparator.comparingInt(String::length)).toList();
-        return of(names, option.type() == boolean.class ? "" : option.paramLabel(),
+        return of(names, FlagSpecs.needsValue(option) ? option.paramLabel() : "",
                 String.join(" ", option.description()).replace("%%", "%"), option.required());
     }
 

@@ -7,6 +7,7 @@ import dev.mure.spec.SlotsText;
 import dev.mure.v1.StackChange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** Formats what a deployment or a rollback does to the services of a stack. */
 public final class StackChangeText {
@@ -30,9 +31,8 @@ public final class StackChangeText {
         if (change.hasRemovedSlots()) {
             lines.add("removes: " + SlotsText.format(change.getRemovedSlots()));
         }
-        if (change.getExclusiveMountsCount() > 0) {
-            lines.add("exclusive: " + UpdatePlanText.describeExclusive(change.getExclusiveMountsList()));
-        }
+        MountClassText.describe(change.getExclusiveMountsList(), change.getMountClassesList())
+                .forEach((name, mounts) -> lines.add(name.toLowerCase(Locale.ROOT) + ": " + mounts));
         change.getPrimarySlotsList().forEach(slot -> lines.add("primary: " + change.getName() + '.' + slot));
         if (change.hasShutdownDelay()) {
             lines.add("shutdown delay: old tasks keep serving for "

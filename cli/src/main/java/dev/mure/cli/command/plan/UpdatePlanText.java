@@ -12,6 +12,7 @@ import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
 import dev.mure.v1.UpdateServiceResponse;
 import java.util.List;
+import java.util.Map;
 
 /** Formats the plan of a service update as human-readable text. */
 public final class UpdatePlanText {
@@ -61,8 +62,10 @@ public final class UpdatePlanText {
         if (plan.hasRerunSlots()) {
             text.append("\nRuns again: ").append(SlotsText.format(plan.getRerunSlots())).append('\n');
         }
-        if (plan.getExclusiveMountsCount() > 0) {
-            text.append("\nExclusive: ").append(describeExclusive(plan.getExclusiveMountsList())).append('\n');
+        Map<String, String> mounts = MountClassText.describe(plan.getExclusiveMountsList(), plan.getMountClassesList());
+        if (!mounts.isEmpty()) {
+            text.append('\n');
+            mounts.forEach((name, targets) -> text.append(name).append(": ").append(targets).append('\n'));
         }
         if (plan.getWavesCount() > 0) {
             text.append("\nWaves:\n").append(waveTable(service, plan.getWavesList()).print());
@@ -89,11 +92,6 @@ public final class UpdatePlanText {
                 StackChangeText.ofSteps(plan.getStackContinuation().getStepsList()));
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();
-    }
-
-    /** Describes a service's exclusive mounts by their targets. */
-    public static String describeExclusive(List<String> targets) {
-        return String.join(", ", targets) + " (one writer at a time, so tasks are replaced stop-first)";
     }
 
     private static Table waveTable(String service, List<PlannedWave> waves) {

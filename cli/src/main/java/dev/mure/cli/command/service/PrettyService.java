@@ -1,6 +1,6 @@
 package dev.mure.cli.command.service;
 
-import dev.mure.cli.command.plan.UpdatePlanText;
+import dev.mure.cli.command.plan.MountClassText;
 import dev.mure.cli.command.policy.PolicyText;
 import dev.mure.cli.command.service.flags.KnownNetworks;
 import dev.mure.cli.command.service.flags.PreferenceEdits;
@@ -15,6 +15,7 @@ import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.LifecycleHooks;
 import dev.mure.spec.ScheduleText;
+import dev.mure.spec.ShareVolumes;
 import dev.mure.spec.ShellCommand;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.spec.domain.DomainText;
@@ -85,12 +86,11 @@ final class PrettyService {
         if (spec.getTask().getUnhealthyAction() == TaskSpec.UnhealthyAction.KEEP) {
             text.append("\n Unhealthy action:\tkeep");
         }
-        if (spec.hasShareVolumes()) {
-            text.append("\n Share volumes:\t").append(spec.getShareVolumes());
+        if (spec.hasShareVolumes() || spec.getSharedTargetsCount() > 0) {
+            text.append("\n Share volumes:\t").append(ShareVolumes.of(spec).format());
         }
-        if (service.getExclusiveMountsCount() > 0) {
-            text.append("\n Exclusive:\t").append(UpdatePlanText.describeExclusive(service.getExclusiveMountsList()));
-        }
+        MountClassText.describe(service.getExclusiveMountsList(), service.getMountClassesList())
+                .forEach((name, mounts) -> text.append("\n ").append(name).append(":\t").append(mounts));
         if (service.hasRollout()) {
             appendUpdateStatus(text, service.getRollout(), now);
         }

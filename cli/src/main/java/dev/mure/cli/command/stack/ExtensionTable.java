@@ -91,18 +91,20 @@ public record ExtensionTable(String section, String command, CommandSpec declare
 
     /** True if the key takes a list as well as one value. */
     public static boolean takesList(OptionSpec option) {
-        FlagKeys.Kind kind = kindOf(option);
-        return kind == FlagKeys.Kind.REPEATED || kind == FlagKeys.Kind.COMMA_SEPARATED;
+        return kindOf(option).takesList();
     }
 
     private static FlagKeys.Kind kindOf(OptionSpec option) {
         if (option.isMultiValue()) {
             return FlagKeys.Kind.REPEATED;
         }
+        if (!FlagSpecs.needsValue(option)) {
+            return option.typeInfo().isBoolean() ? FlagKeys.Kind.BOOLEAN : FlagKeys.Kind.BOOLEAN_OR_PATHS;
+        }
         return switch (option.paramLabel()) {
             case "DURATION" -> FlagKeys.Kind.DURATION;
             case "LIST" -> FlagKeys.Kind.COMMA_SEPARATED;
-            default -> option.typeInfo().isBoolean() ? FlagKeys.Kind.BOOLEAN : FlagKeys.Kind.TEXT;
+            default -> FlagKeys.Kind.TEXT;
         };
     }
 

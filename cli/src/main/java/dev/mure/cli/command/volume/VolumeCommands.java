@@ -11,6 +11,7 @@ import dev.mure.v1.CancelVolumeMoveResponse;
 import dev.mure.v1.ReleaseVolumeRequest;
 import dev.mure.v1.ReleaseVolumeResponse;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -72,19 +73,22 @@ public final class VolumeCommands implements CommandGroup {
         @Override
         public CommandSpec spec() {
             return FlagSpecs
-                    .command("VOLUME [VOLUME...]",
+                    .command("[OPTIONS] VOLUME [VOLUME...]",
                             "Let tasks that wait for a volume start with an empty one elsewhere.",
                             "",
                             "Tasks wait while the node with their data is down or drained."
                                     + " The data stays on that node.")
+                    .value("--service", "SERVICE",
+                            "Instead, let the next change of this global service or job leave the data behind. VOLUME may then be the path of a directory.")
                     .build();
         }
 
         @Override
         public ExitCode run(Invocation invocation) {
+            String service = Objects.requireNonNullElse(invocation.flags().value("--service"), "");
             return EachArgument.run(invocation, "VOLUME", volume -> {
                 invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
-                        .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
+                        .setName(volume).setService(service).build(), ReleaseVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
             });
         }

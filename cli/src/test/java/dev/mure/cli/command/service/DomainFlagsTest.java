@@ -96,6 +96,9 @@ class DomainFlagsTest extends TestWithManager {
             -l mure.domain.1=a.test:80 | --label-rm mure.domain.1 --domain-add a.test:81 | --domain a.test:81
             -l mure.volume-elsewhere=true | --label-rm mure.volume-elsewhere | ''
             -l mure.volume-elsewhere=true | --replicas 2              | -l mure.volume-elsewhere=true --replicas 2
+            --share-volumes           | --share-volumes=/a,/b         | --share-volumes=/a,/b
+            --share-volumes=false,/a  | --share-volumes --replicas 2  | --share-volumes=true --replicas 2
+            --share-volumes=/a        | --share-volumes=              | ''
             --health-cmd true --health-retries 5 | --health-tcp 81    | --health-tcp 81 --health-retries 5
             --health-http /up:81      | --health-tcp 82               | --health-tcp 82
             --health-http /up:81 -p 8080:82 | --health-http /a:b      | --health-http /a:b:82 -p 8080:82

@@ -141,6 +141,9 @@ class ExtensionTableTest {
             schedule: none, domain: null           | keep_order: false
             max-unavailable: 1_000                 | max_unavailable: 1000
             volume-elsewhere: yes                  | task: {placement: {volumes_elsewhere: true}}
+            share-volumes: yes                     | share_volumes: true
+            share-volumes: /a                      | shared_targets: [/a]
+            share-volumes: [false, /a, /b]         | share_volumes: false, shared_targets: [/a, /b]
             update-canary: 10%, update-canary-wait: 1.5 | update: {canary: 10%, canary_wait: 1500ms}
             update-pause-after: "1, 50%"           | update: {pause_after: [1, 50%]}
             update-pause-after: [1, 50%]           | update: {pause_after: [1, 50%]}
@@ -196,6 +199,7 @@ class ExtensionTableTest {
             x-mure: {health-host: a.test}          | x-mure.health-host: health-host can only be used with an HTTP probe: add health-http
             x-mure: {health-http: /, health-tcp: 1} | x-mure.health-tcp: health-http conflicts with health-tcp
             x-mure: {volume-elsewhere: maybe}      | x-mure.volume-elsewhere: invalid value "maybe": expected true or false
+            x-mure: {share-volumes: a/b}           | x-mure.share-volumes: invalid value "a/b": expected true or false, or targets
             x-mure: {schedule: daily}              | x-mure.schedule: "daily" is not a cron expression
             x-mure: {schedule: "@daily", schedule-timezone: Mars} | x-mure.schedule-timezone: "Mars" is not a known time zone
             x-mure: {job-timeout: 1h}              | x-mure.job-timeout: job-timeout can only be used with replicated-job or global-job mode

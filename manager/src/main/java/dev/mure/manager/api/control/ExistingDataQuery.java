@@ -16,6 +16,7 @@ import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.operations.stack.StackProjection;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.storage.location.PathCopies;
+import dev.mure.manager.planning.storage.location.SilentCopies;
 import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -141,11 +142,13 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         return InPlaceWarnings.extend(paths.inStack(stack, decision), paths.specs(), new StackProjection(stack));
     }
 
-    /** Returns the specs with mounts for which a dry run shows that tasks may start. */
+    /** Returns the specs that have or had mounts, and for which a dry run shows that tasks may start. */
     private static List<ServiceSpec> startedBy(Decision<?> decision, List<ServiceSpec> specs, ClusterState before,
             long nowMillis) throws InterruptedException {
         List<ServiceSpec> mounting =
-                specs.stream().filter(spec -> spec.getTask().getContainer().getMountsCount() > 0).toList();
+                specs.stream().filter(spec -> hasMounts(spec.getTask()) || before.serviceByName(spec.getName())
+                        .flatMap(before::currentRevision).filter(stored -> hasMounts(stored.getTask())).isPresent())
+                        .toList();
         if (mounting.isEmpty()) {
             return mounting;
         }
@@ -155,6 +158,10 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         } catch (RejectedException e) {
             return mounting; // Left to the decision, whose state may be newer.
         }
+    }
+
+    private static boolean hasMounts(TaskSpec task) {
+        return task.getContainer().getMountsCount() > 0;
     }
 
     /** True if the service is new, gets a revision or more replicas, resumes its rollout, or waits for its step. */
@@ -183,13 +190,17 @@ public record ExistingDataQuery(AgentQueries agents, Supplier<ClusterState> stat
         sources.addAll(VolumeAdoption.unknownVolumes(state.get(), starting));
         sources.addAll(emptyStarts.replacedVolumes(state.get()));
         VolumeSurvey survey = new VolumeQuery(agents, state).run(sources);
-        return writers.extend(VolumeAdoption.extend(emptyStarts.extend(decision, survey), starting, survey), survey,
-                new PathCopies(paths.copies()));
+        PathCopies replaced =
+                new PathCopies(new HostPathQuery(agents, state).onAllNodes(emptyStarts.replacedPaths(state.get())));
+        return writers.extend(VolumeAdoption.extend(emptyStarts.extend(decision, survey, replaced), starting, survey),
+                survey, new PathCopies(paths.copies()));
     }
 
     private SurveyedPaths surveyPaths(Collection<ServiceSpec> specs) throws InterruptedException {
         List<ServiceSpec> list = List.copyOf(specs);
-        return new SurveyedPaths(list, new HostPathQuery(agents, state).onAllNodes(SurveyedPaths.pathsOf(list)));
+        Set<String> paths = SurveyedPaths.pathsOf(list);
+        return new SurveyedPaths(list,
+                SilentCopies.addTo(new HostPathQuery(agents, state).onAllNodes(paths), paths, state.get()));
     }
 
     private static Map<String, ServiceSpec> memberSpecs(ClusterState state, String stack) {

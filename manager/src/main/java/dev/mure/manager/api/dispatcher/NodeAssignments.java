@@ -10,6 +10,7 @@ import dev.mure.manager.planning.service.ServiceLogins;
 import dev.mure.manager.planning.storage.location.UsedVolumes;
 import dev.mure.manager.planning.storage.location.VolumeDeletions;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
+import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DeferredStops;
 import dev.mure.manager.planning.traffic.DomainReadiness;
@@ -237,6 +238,9 @@ final class NodeAssignments {
                             assignment.getSpec().getContainer().getImage())
                     .ifPresent(assignment::setRegistryLogin);
         }
+        if (TaskStates.isLive(task) && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
+            VolumeTakeovers.of(state, task).ifPresent(assignment::setVolumeTakeover);
+        }
         if (TaskStates.isLive(task) && !TaskStates.hasStarted(task)) {
             assignment.addAllExpectedVolumes(UsedVolumes.expectedBy(state, task));
         }
@@ -270,14 +274,15 @@ final class NodeAssignments {
     /**
      * Clears the fields whose changes are not sent. The agent's own status is not echoed back, except that the task has
      * terminated, which the managers may have decided. A digest resolved after the task was sent is of no use, because
-     * the agent prepares the image by tag. Changed service labels and expected volumes apply only to the next task.
+     * the agent prepares the image by tag. Changed service labels and volumes apply only to the next task.
      */
     private static Assignment comparable(Assignment assignment) {
         Assignment.Builder comparable = assignment.toBuilder()
                 .clearImageDigest()
                 .clearContainer()
                 .clearServiceLabels()
-                .clearExpectedVolumes();
+                .clearExpectedVolumes()
+                .clearVolumeTakeover();
         return TaskStates.isTerminal(assignment.getObserved())
                 ? comparable.setObserved(TaskState.TASK_STATE_COMPLETE).build()
                 : comparable.clearObserved().build();

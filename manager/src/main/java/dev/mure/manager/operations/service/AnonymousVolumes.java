@@ -3,12 +3,15 @@ package dev.mure.manager.operations.service;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.location.ImageVolumes;
+import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Revision;
@@ -20,8 +23,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks the paths at which tasks get an anonymous volume, which starts empty with each task and is deleted with the
- * task. A request is refused if it newly leaves an image's data there; any other such path causes a warning.
+ * Checks the paths at which tasks get an anonymous volume, which outlasts a task at best on its node
+ * ({@link VolumeTakeovers}). A request is refused if it newly leaves an image's data there; any other such path causes a warning.
  */
 public final class AnonymousVolumes {
 
@@ -32,6 +35,9 @@ public final class AnonymousVolumes {
 
     private static final String RISK = "every new task starts with an empty anonymous volume there, which is deleted"
             + " with the task. ";
+
+    private static final String RISK_OF_ONE_REPLICA = "its data is in an anonymous volume, which is lost when the task"
+            + " changes nodes or the service is scaled to 0, and may be when the image changes. ";
 
     private final ServiceSpec spec;
     private final Syntax syntax;
@@ -118,7 +124,10 @@ public final class AnonymousVolumes {
     }
 
     private String describeUnmounted(ImageVolumes volumes, String path) {
-        return "the image declares VOLUME " + path + ", and nothing is mounted at that path: " + RISK
+        boolean takenOver =
+                VolumeTakeovers.applyTo(StoredSpec.copyInto(Service.newBuilder(), SpecDefaults.complete(spec)).build());
+        return "the image declares VOLUME " + path + ", and nothing is mounted at that path: "
+                + (takenOver ? RISK_OF_ONE_REPLICA : RISK)
                 + volumes.misplacedMount(path)
                         .map(mount -> mount.getSource() + " is mounted at " + ImageVolumes.target(mount)
                                 + ": did you mean " + path + "? Otherwise, " + mountInstruction(path))

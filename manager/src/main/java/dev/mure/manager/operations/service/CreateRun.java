@@ -6,8 +6,8 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.storage.location.MoveFence;
-import dev.mure.manager.planning.storage.location.RemovalFence;
 import dev.mure.manager.planning.storage.location.RunData;
+import dev.mure.manager.planning.storage.location.ServiceFence;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.replication.leader.Decision;
@@ -124,7 +124,7 @@ public record CreateRun(String id, String taskId, CreateRunRequest request) impl
     /** A task that is stopping is no reason to refuse: the start gate waits for it. */
     private void requireUnusedData(ClusterState next, String nodeId) throws RejectedException {
         Task placed = next.task(taskId).orElseThrow().toBuilder().setNodeId(nodeId).build();
-        Optional<RemovalFence.Blocker> user = RunData.otherUser(next, placed);
+        Optional<ServiceFence.Blocker> user = RunData.otherUser(next, placed);
         if (user.isPresent() && TaskStates.isDesired(user.get().task())) {
             throw refusal(user.get().describe(next)
                     + ": run without writable mounts (--no-volumes), or share them (--share-volumes)");

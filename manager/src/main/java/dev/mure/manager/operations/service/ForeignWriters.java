@@ -4,7 +4,6 @@ import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.storage.location.DataUse;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.RunData;
@@ -20,7 +19,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.ShareVolumes;
 import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
@@ -43,8 +41,8 @@ import java.util.stream.Collectors;
 
 /**
  * Checks that neither another stack nor a container outside the cluster uses the volumes and bind sources on which
- * services are about to start. A second instance of the same program is refused. Any other use, and a silent node, cause
- * a warning.
+ * services are about to start. A container with the same program is refused. Any other use, and a silent node, cause a
+ * warning.
  */
 public final class ForeignWriters {
 
@@ -137,7 +135,7 @@ public final class ForeignWriters {
         };
     }
 
-    private void checkOtherStacks(ClusterState state, PathCopies paths, Set<String> warnings) throws RejectedException {
+    private void checkOtherStacks(ClusterState state, PathCopies paths, Set<String> warnings) {
         if (newUses.isEmpty()) {
             return;
         }
@@ -154,24 +152,11 @@ public final class ForeignWriters {
         }
     }
 
-    private static Optional<String> checkSharing(ClusterState state, DataUse use, DataUse other, PathCopies paths)
-            throws RejectedException {
+    private static Optional<String> checkSharing(ClusterState state, DataUse use, DataUse other, PathCopies paths) {
         String owner = other.stack().map(stack -> "stack " + stack).orElse("service " + other.client().name());
         String remedy = use.isPath()
                 ? "give this stack its own directory"
                 : "give this stack's volume another name; to share it on purpose, declare it with 'external: true'";
-        List<Node> nodes = use.nodesOfFirstDatabase(state, other);
-        if (!nodes.isEmpty()) {
-            String danger =
-                    use.describe() + " is in use by " + owner + " on " + nodes.getFirst().getName() + ", and service "
-                            + use.client().name()
-                            + " would be a second database on the same files, which can destroy them";
-            // The other stack may be borrowing this one's volume, which has outlasted 'stack rm'.
-            if (use.isPath() || other.isExternal()) {
-                return Optional.of(use.isPath() ? danger + ": " + remedy : danger);
-            }
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, danger + ": " + remedy);
-        }
         boolean shares = other.isClaimed() && !other.stack().equals(use.stack()) && (!use.isPath()
                 || state.nodes().stream().anyMatch(node -> use.client().mayRunOn(node) && other.client().mayRunOn(node)
                         && paths.on(node.getId(), use.mount().getSource())
@@ -211,7 +196,7 @@ public final class ForeignWriters {
     /** Directories and network volumes are often shared on purpose, so they need more evidence than a local volume. */
     private static boolean isSecondInstance(FirstStart start, ForeignWriter writer, Supplier<ClusterState> after) {
         VolumeClient client = start.client;
-        if (ShareVolumes.of(client.service()).orElse(false)) {
+        if (client.isSharedByChoice(start.mount)) {
             return false;
         }
         String prefix = StackLabel.stackOf(client.service().getLabelsList()).map(stack -> stack + '_').orElse("");
@@ -224,10 +209,12 @@ public final class ForeignWriters {
         }
         // Only the decision has the details of the image.
         return sameRepository && (sameService || writer.getComposeService().isEmpty())
-                && (!start.startFirst || ExclusiveMountCheck
-                        .planned(after.get(), StackLabel.stackOf(client.service().getLabelsList()), client.name())
-                        .filter(next -> ExclusiveMounts.looksLikeDatabase(next.service(), next.revision(), start.mount))
-                        .isPresent());
+                && (!start.startFirst || isExclusive(after.get(), start));
+    }
+
+    private static boolean isExclusive(ClusterState state, FirstStart start) {
+        return new PlannedServices(state, StackLabel.stackOf(start.client.service().getLabelsList()))
+                .named(start.client.name()).filter(next -> next.isExclusive(state, start.mount)).isPresent();
     }
 
     private void warnOfSilentNodes(ClusterState state, VolumeSurvey survey, Set<String> warnings) {

@@ -101,7 +101,8 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
         ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
                 Stream.concat(first.getVolumesList().stream(), second.getVolumesList().stream())
                         .distinct().sorted().toList())
-                .setHealthCheck(first.getHealthCheck() || second.getHealthCheck());
+                .setHealthCheck(first.getHealthCheck() || second.getHealthCheck())
+                .setConfigurationUnknown(first.getConfigurationUnknown() && second.getConfigurationUnknown());
         if (first.getPlatformsCount() > 0 && second.getPlatformsCount() > 0) {
             merged.addAllPlatforms(Stream.concat(first.getPlatformsList().stream(), second.getPlatformsList().stream())
                     .distinct().toList());

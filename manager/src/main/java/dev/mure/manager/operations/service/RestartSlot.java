@@ -9,7 +9,7 @@ import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.replication.leader.Decision;
@@ -114,7 +114,7 @@ public record RestartSlot(String reference, IdSource ids) implements Decision<Re
     /** Unlike an update, a restart that waits for room could not be aborted. */
     private void requireRoomToStartFirst(ClusterState state, Service service, Task old) throws RejectedException {
         if (service.getUpdate().getOrder() != UpdateConfig.Order.START_FIRST || !TaskStates.isAvailable(old)
-                || !ExclusiveMounts.of(state, old).isEmpty()) {
+                || !MountClasses.exclusive(state, old).isEmpty()) {
             return;
         }
         Optional<String> blocker = state.revision(service.getId(), old.getRevision())

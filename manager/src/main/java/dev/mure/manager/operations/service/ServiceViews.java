@@ -19,7 +19,7 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.TaskPolicies;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
@@ -31,6 +31,7 @@ import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Cell;
 import dev.mure.v1.DockerServiceView;
 import dev.mure.v1.DockerSpec;
+import dev.mure.v1.MountClass;
 import dev.mure.v1.Node;
 import dev.mure.v1.PreviousSpec;
 import dev.mure.v1.Revision;
@@ -104,7 +105,7 @@ public final class ServiceViews {
         ServiceDomain.pendingFor(state, service).forEach(domain -> view.addPendingDomains(DomainText.address(domain)));
         state.rollout(service.getId()).ifPresent(view::setRollout);
         state.currentRevision(service).ifPresent(revision -> {
-            view.addAllExclusiveMounts(ExclusiveMounts.targets(state, service, revision));
+            setMountClasses(view, MountClasses.of(state, service, revision));
             addWarnings(view, revision);
         });
         HealthCheckCauses.redirectWarning(state, service).ifPresent(view::addWarnings);
@@ -115,9 +116,14 @@ public final class ServiceViews {
     public ServiceView service(Service service, Revision revision) {
         ServiceView.Builder view = service(service).toBuilder();
         view.getSpecBuilder().setTask(revision.getTask());
-        view.clearExclusiveMounts().addAllExclusiveMounts(ExclusiveMounts.targets(state, service, revision));
+        setMountClasses(view, MountClasses.of(state, service, revision));
         addWarnings(view, revision);
         return view.build();
+    }
+
+    private static void setMountClasses(ServiceView.Builder view, List<MountClass> classes) {
+        view.clearMountClasses().addAllMountClasses(classes)
+                .clearExclusiveMounts().addAllExclusiveMounts(MountClasses.exclusiveTargets(classes));
     }
 
     private static void addWarnings(ServiceView.Builder view, Revision revision) {

@@ -17,6 +17,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ShellQuoting;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -25,6 +26,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,8 @@ public final class VolumeAdoption {
     private final ClusterState state;
     private final VolumeSurvey survey;
     private final List<Mutation> records = new ArrayList<>();
+    /** The volumes whose services wait for a silent node. */
+    private final Set<String> awaited = new HashSet<>();
     private final Set<String> warnings = new LinkedHashSet<>();
 
     private record Use(VolumeClient client, Mount mount) {}
@@ -85,6 +89,7 @@ public final class VolumeAdoption {
                 unrecorded.add(volume.getKey());
             }
         }
+        unknown.removeAll(awaited);
         if (!unknown.isEmpty() && !survey.silentNodeIds().isEmpty()) {
             warnOfSilentNodes(unknown);
         }
@@ -140,6 +145,9 @@ public final class VolumeAdoption {
                         .thenComparing(copy -> copy.node().getName()))
                 .toList();
         if (copies.isEmpty()) {
+            if (awaitSilentNode(volume, uses)) {
+                return true;
+            }
             warnOfOutdatedCopies(volume);
             return false;
         }
@@ -161,6 +169,25 @@ public final class VolumeAdoption {
         }
         warnOfConstraints(uses, newest.node());
         return adopted.isPresent();
+    }
+
+    /** Records a silent node that had the volume, so that a first task waits for it. Returns true if there is one. */
+    private boolean awaitSilentNode(String volume, List<Use> uses) {
+        for (Node node : survey.silentHolders(state, volume)) {
+            Optional<Use> waiting =
+                    uses.stream().filter(use -> use.client().followsItsData() && !use.client().service().hasJob()
+                            && use.client().mayRunOn(node) && !use.client().isScratch(state, use.mount())).findFirst();
+            if (waiting.isPresent()) {
+                records.add(Mutation.newBuilder().setPutObject(VolumeRecords.found(waiting.get().mount(), node.getId()))
+                        .build());
+                warnings.add("volume " + volume + " was on " + node.getName() + ", which does not respond, so its"
+                        + " services wait for that node: to start empty instead, run 'mure volume release "
+                        + ShellQuoting.quote(volume) + "'");
+                awaited.add(volume);
+                return true;
+            }
+        }
+        return false;
     }
 
     private static String describeAdoption(String volume, List<Copy> newestFirst) {

@@ -119,8 +119,9 @@ final class StackPlanBuilder {
         }
         for (Service service : StackMembers.services(transaction.state(), stack)) {
             if (!steps.containsKey(service.getName())) {
-                step.apply(service.getName()).setGoes(!inactive.contains(service.getName())
-                        && (request.getPrune() || isFailedJob(service, deployed)));
+                boolean omitted = !inactive.contains(service.getName());
+                step.apply(service.getName()).setOmitted(omitted)
+                        .setGoes(omitted && (request.getPrune() || isFailedJob(service, deployed)));
             }
         }
         steps.forEach((name, candidate) -> Optional.ofNullable(deployed.get(name)).ifPresent(candidate::setDeployed));

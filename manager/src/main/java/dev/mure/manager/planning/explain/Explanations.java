@@ -301,8 +301,7 @@ public final class Explanations {
             findings.addAll(nodeCauses.avoidedBy(service));
         }
         dataCauses.splitVolumes(service).forEach(cause -> findings.add(Finding.of(service, cause)));
-        new WriterCauses(state).sharing(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
-        dataCauses.secondDatabase(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        new WriterCauses(state).sharing(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         ImageVolumeCauses.of(state, service).forEach(cause -> findings.add(Finding.of(service, cause)));
         dataCauses.excludedCopy(service, nowMillis).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         new BindCauses(state).leftBehind(service, nowMillis)

@@ -68,7 +68,7 @@ public enum PlacementFailure {
             case ADDRESS -> "no address left in its networks on " + nodes;
             case MAX_REPLICAS -> "max replicas per node limit exceed on " + nodes;
             case HOST_PORT -> "host-mode port already in use on " + nodes;
-            case DATA_IN_USE -> "a removed service still uses its data on " + nodes;
+            case DATA_IN_USE -> "another service still uses its data on " + nodes;
             case SECOND_WRITER -> "another replica writes its data on " + nodes;
             case VOLUME_OUTDATED -> "its volume is outdated on " + nodes;
             case VOLUME_MOVING -> "its volume is being moved or restored on " + nodes;

@@ -15,7 +15,7 @@ import dev.mure.manager.planning.schedule.SchedulePlanner;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.backups.BackupPlanner;
 import dev.mure.manager.planning.storage.location.BindPlanner;
-import dev.mure.manager.planning.storage.location.SharingPlanner;
+import dev.mure.manager.planning.storage.location.MountClassPlanner;
 import dev.mure.manager.planning.storage.location.UnstartedWriterPlanner;
 import dev.mure.manager.planning.storage.location.VolumePlanner;
 import dev.mure.manager.planning.storage.moves.MovePlanner;
@@ -73,8 +73,8 @@ public final class Planners {
     public static List<Planner> inOrder(IdSource ids, int batchSize) {
         return List.of(
                 new PolicyPlanner(),
-                // Must see the tasks that share data before any of them is replaced.
-                new SharingPlanner(),
+                // Must see the tasks that share data before any of them is replaced. The others read its classes.
+                new MountClassPlanner(),
                 new LivenessPlanner(),
                 // Must see a lost task before it is asked to stop.
                 new UnstartedWriterPlanner(),

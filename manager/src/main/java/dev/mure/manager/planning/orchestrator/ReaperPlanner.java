@@ -8,6 +8,7 @@ import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollback.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.PersistentData;
@@ -109,8 +110,12 @@ final class ReaperPlanner implements Planner {
         List<Task> retained = slot.tasks().stream().filter(task -> !isMarkedForRemoval(task)).toList();
         Optional<Task> last = slot.desiredTasks().isEmpty() ? slot.lastDesired() : Optional.empty();
         int surplus = retained.size() - limit;
+        // Its container has the volumes that the next task takes over.
+        Optional<Task> donor =
+                surplus > 0 ? VolumeTakeovers.donorOf(state, slot.id().serviceId(), slot.number()) : Optional.empty();
         for (Task task : retained) {
             if (surplus > 0 && isHistory(state, task) && !last.equals(Optional.of(task))
+                    && !donor.equals(Optional.of(task))
                     && !completesCurrentRun(state, task) && !delaysNextSuccessor(state, slot, task)) {
                 prune(state, task, plan);
                 surplus--;

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.storage.location.ImageVolumes;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -19,6 +20,8 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,8 +56,8 @@ public final class RevisionPlanner implements Planner {
                 reportedDigest(changedSlots, current.get()).ifPresent(next::setImageDigest);
             }
             if (current.get().getImageDetails().getVolumesCount() == 0) {
-                reportedVolumes(changedSlots, current.get())
-                        .ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
+                reportedVolumes(changedSlots, current.get()).ifPresent(
+                        paths -> next.getImageDetailsBuilder().addAllVolumes(paths).clearConfigurationUnknown());
             }
             // A timeout removes the pending slots of a global job, and the others may all have completed.
             if (!current.get().getStable() && current.get().getFailedRequests().isEmpty() && isIdle(state, service)
@@ -84,15 +87,22 @@ public final class RevisionPlanner implements Planner {
 
     /**
      * Returns the image's volumes as a task reported them, for an image that could not be inspected before its first
-     * task.
+     * task. That there are none matters only to the classes of mounts.
      */
     private static Optional<List<String>> reportedVolumes(List<Slot> slots, Revision revision) {
+        boolean awaited = revision.getMountClassesCount() > 0 && !ImageVolumes.areKnown(revision);
         return slots.stream()
                 .flatMap(slot -> slot.tasks().stream())
                 .filter(task -> task.getRevision() == revision.getNumber())
-                .<List<String>>map(task -> task.getStatus().getContainer().getImageVolumesList())
-                .filter(paths -> !paths.isEmpty())
+                .map(Task::getStatus)
+                .filter(status -> status.getContainer().getImageVolumesCount() > 0 || (awaited && isPrepared(status)))
+                .<List<String>>map(status -> status.getContainer().getImageVolumesList())
                 .findFirst();
+    }
+
+    private static boolean isPrepared(TaskStatus status) {
+        return !TaskStates.isBefore(status.getState(), TaskState.TASK_STATE_READY)
+                && !TaskStates.isBefore(TaskState.TASK_STATE_RUNNING, status.getState());
     }
 
     private static boolean isIdle(ClusterState state, Service service) {

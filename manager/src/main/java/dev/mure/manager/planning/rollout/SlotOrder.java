@@ -1,10 +1,11 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
@@ -44,11 +45,16 @@ final class SlotOrder {
         }
     }
 
-    /** Names an exclusive mount of the slot's new or old task. Only one of their images may declare its volume. */
+    /**
+     * Names an exclusive mount of the slot's new or old task. Only one of their images may declare its volume. An unknown
+     * image leaves the order open, because the start gate holds the new task back until it is prepared, and so known.
+     */
     static Optional<String> exclusiveReason(ClusterState state, Service service, SlotTransition transition) {
-        return Stream.concat(ExclusiveMounts.of(state, service).stream(),
-                transition.serving().stream().flatMap(old -> ExclusiveMounts.of(state, old).stream()))
-                .findFirst().map(mount -> "only one task may write " + mount.getTarget());
+        return Stream
+                .concat(MountClasses.surelyExclusiveTargets(MountClasses.of(state, service)).stream(),
+                        transition.serving().stream()
+                                .flatMap(old -> MountClasses.exclusive(state, old).stream()).map(Mount::getTarget))
+                .findFirst().map(target -> "only one task may write " + target);
     }
 
     /**

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.ServiceFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.traffic.TaskStop;
@@ -26,12 +26,12 @@ public final class StopWaits {
     private static final Comparator<TaskStop> BY_KILL_TIME = Comparator.comparingLong(TaskStop::killAtMillis);
 
     private final ClusterState state;
-    private final RemovalFence fence;
+    private final ServiceFence fence;
     private final Map<String, Optional<TaskStop>> lastOutdatedByService = new HashMap<>();
 
     public StopWaits(ClusterState state) {
         this.state = state;
-        this.fence = new RemovalFence(state);
+        this.fence = new ServiceFence(state);
     }
 
     /** Returns the stop that a task of the slot waits for, unless it is overdue. */

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.start.NewTask;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.store.ClusterState;
@@ -49,7 +49,7 @@ public final class InPlaceUpdates {
                 .filter(rollout -> rollout.getToRevision() == service.getRevision()).map(Rollout::getPolicy)
                 .orElse(service.getUpdate());
         if (policy.getOrder() != UpdateConfig.Order.START_FIRST || service.hasJob()
-                || !ExclusiveMounts.of(state, service).isEmpty()
+                || !MountClasses.surelyExclusiveTargets(MountClasses.of(state, service)).isEmpty()
                 || BindSources.writable(state.currentRevision(service).orElseThrow().getTask()).isEmpty()) {
             return Optional.empty();
         }

@@ -10,7 +10,8 @@ import dev.mure.manager.planning.storage.location.DataClaim;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.DataNodes;
 import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
-import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.ServiceFence;
+import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
@@ -80,7 +81,7 @@ final class NodeRanking {
     private final Map<TaskClass, String> reasons = new HashMap<>();
     private final DataLocator data;
     private final BindLocator binds;
-    private final RemovalFence fence;
+    private final ServiceFence fence;
     private final ExclusiveReplicas replicas;
     private final VolumeGroups volumeGroups;
     private final CapacityHolds capacityHolds;
@@ -98,7 +99,7 @@ final class NodeRanking {
         this.unschedulableReasons = new UnschedulableReasons(state);
         this.data = new DataLocator(state);
         this.binds = new BindLocator(state);
-        this.fence = new RemovalFence(state);
+        this.fence = new ServiceFence(state);
         this.replicas = new ExclusiveReplicas(state);
         for (Node node : ClusterCapacity.candidates(state)) {
             Candidate candidate = new Candidate(candidates.size(), NodeCapacity.of(state, node));
@@ -263,13 +264,15 @@ final class NodeRanking {
         GroupCounts groupCounts =
                 groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(staying);
         BindLocator.Rating rating = binds.rate(task, () -> Arrays.stream(serviceTasks).sum());
+        String donorNodeId =
+                VolumeTakeovers.donorOf(state, task.getServiceId(), task.getSlot()).map(Task::getNodeId).orElse("");
         Optional<Ranked> best = Optional.empty();
         for (Candidate candidate : suitableNodes(task, taskClass, required)) {
             boolean isPredecessorNode = candidate.position == predecessorPosition;
             int otherTasks = staying[candidate.position];
             Ranked next = new Ranked(candidate, rating.of(candidate.nodeId(), otherTasks),
                     avoided.contains(candidate.nodeId()), fitGroup.contains(candidate.nodeId()),
-
+                    candidate.nodeId().equals(donorNodeId),
                     failures.getOrDefault(candidate.nodeId(), 0), candidate.capacity.isAwaited(required.demand()),
                     groupCounts,
                     otherTasks, candidate.liveTasks - outgoing[candidate.position], isPredecessorNode);
@@ -481,7 +484,7 @@ final class NodeRanking {
     }
 
     private record Ranked(Candidate candidate, BindLocator.Affinity affinity, boolean isAvoided,
-            boolean fitsVolumeGroup, int failures, boolean isAwaited,
+            boolean fitsVolumeGroup, boolean hasAnonymousVolumes, int failures, boolean isAwaited,
             GroupCounts groupCounts,
             int serviceTasks, int liveTasks,
             boolean isPredecessorNode) {
@@ -506,6 +509,9 @@ final class NodeRanking {
             }
             if (failures != other.failures) {
                 return failures < other.failures;
+            }
+            if (hasAnonymousVolumes != other.hasAnonymousVolumes) {
+                return hasAnonymousVolumes;
             }
             if (affinity.hint() != other.affinity.hint()) {
                 return affinity.hint() > other.affinity.hint();

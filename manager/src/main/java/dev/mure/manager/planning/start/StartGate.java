@@ -4,9 +4,9 @@ import dev.mure.manager.planning.StartPermit;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.storage.location.DataLocator;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.storage.location.MoveFence;
-import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.ServiceFence;
 import dev.mure.manager.planning.storage.location.WriterFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
@@ -27,7 +27,7 @@ import java.util.OptionalLong;
  * Decides whether a gated task (desired state READY) may start, and issues the permits. The planners act on its
  * decisions, and the views print them. An instance serves one snapshot of the state.
  *
- * <p>No task starts on data that a removed service or a one-off task uses, that is being moved, that a lost task may
+ * <p>No task starts on data that a removed service, a twin or a one-off task uses, that is being moved, that a lost task may
  * still write, or that a swarm still writes during an import. A task that is created RUNNING has no node yet, and the
  * scheduler keeps it away from such data.
  *
@@ -62,14 +62,14 @@ public final class StartGate {
     }
 
     private final ClusterState state;
-    private final RemovalFence removals;
+    private final ServiceFence otherServices;
     private final MoveFence moves;
     private final WriterFence writers;
     private final DataLocator data;
 
     public StartGate(ClusterState state) {
         this.state = state;
-        this.removals = new RemovalFence(state);
+        this.otherServices = new ServiceFence(state);
         this.moves = new MoveFence(state);
         this.writers = new WriterFence(state);
         this.data = new DataLocator(state);
@@ -82,7 +82,9 @@ public final class StartGate {
 
     /** Returns the permit for a gated task to start while its old task runs; empty if its data forbids that. */
     public Optional<StartPermit> permitAlongside(Task task) {
-        return dataRefusal(task).isEmpty() ? Optional.of(new StartPermit(task, Optional.empty())) : Optional.empty();
+        return dataRefusal(task).isEmpty() && MountClasses.exclusive(state, task).isEmpty()
+                ? Optional.of(new StartPermit(task, Optional.empty()))
+                : Optional.empty();
     }
 
     /**
@@ -94,7 +96,7 @@ public final class StartGate {
         moves.awaitedBy(task).map(MoveFence.Moving::new).ifPresent(conflicts::add);
         if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
             writers.writerBefore(task).ifPresent(conflicts::add);
-            removals.blockerOf(task).ifPresent(conflicts::add);
+            otherServices.blockerOf(task).ifPresent(conflicts::add);
         }
         return conflicts;
     }
@@ -108,12 +110,12 @@ public final class StartGate {
     /** True if an evicted task's data lets its successor start while it still runs. */
     public boolean allowsOverlap(Task old) {
         return !(Eviction.mustLeaveNode(state, old) && data.isTiedToItsNode(old))
-                && ExclusiveMounts.of(state, old).isEmpty();
+                && MountClasses.exclusive(state, old).isEmpty();
     }
 
     /** True if the first task of a new slot may start wherever it is placed. */
     boolean allowsNewSlot(Service service) {
-        return !removals.mayBlock(service) && !ImportPhases.awaitsCutover(service);
+        return !otherServices.mayBlock(service) && !ImportPhases.awaitsCutover(service);
     }
 
     private Optional<Decision> dataRefusal(Task task) {
@@ -126,7 +128,7 @@ public final class StartGate {
         if (conflict.isPresent()) {
             return conflict.map(Decision.Data::new);
         }
-        return EffectiveTaskState.isUnassigned(task) && removals.mayBlock(task)
+        return EffectiveTaskState.isUnassigned(task) && otherServices.mayBlock(task)
                 ? Optional.of(new Decision.Unprepared())
                 : Optional.empty();
     }

@@ -5,7 +5,7 @@ import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.storage.backups.BackupMoves;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.DataUse;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.state.events.BindRecords;
@@ -100,7 +100,7 @@ public final class SoleCopies {
     private boolean isScratch(String volume) {
         List<DataUse> writers = usesBySource.getOrDefault(volume, List.of()).stream()
                 .filter(use -> !use.mount().getReadOnly()).toList();
-        return !writers.isEmpty() && writers.stream().allMatch(use -> use.client().isDisposable(state, use.mount()));
+        return !writers.isEmpty() && writers.stream().allMatch(use -> use.client().isScratch(state, use.mount()));
     }
 
     /** An outdated copy counts only after the current data was lost. */
@@ -200,11 +200,13 @@ public final class SoleCopies {
         Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
         List<Mount> mounts = revision.getTask().getContainer().getMountsList().stream()
                 .filter(mount -> BindSources.normalize(mount.getSource()).equals(path)).toList();
-        if (mounts.stream().anyMatch(mount -> ExclusiveMounts.isExclusive(state, service, revision, mount))) {
+        if (mounts.stream().anyMatch(mount -> MountClasses.isExclusive(state, service, revision, mount))) {
             return true;
         }
-        return (mounts.isEmpty() || !mounts.stream().allMatch(ExclusiveMounts::isScratch)) && state.nodes().stream()
-                .noneMatch(other -> !other.getId().equals(node.getId()) && !other.getLeaving()
-                        && paths.is(other.getId(), path, PathCopy.Kind.CONTENT));
+        return (mounts.isEmpty()
+                || !mounts.stream().allMatch(mount -> MountClasses.isScratch(state, service, revision, mount)))
+                && state.nodes().stream()
+                        .noneMatch(other -> !other.getId().equals(node.getId()) && !other.getLeaving()
+                                && paths.is(other.getId(), path, PathCopy.Kind.CONTENT));
     }
 }

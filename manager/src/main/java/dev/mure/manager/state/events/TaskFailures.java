@@ -39,7 +39,7 @@ public final class TaskFailures {
     }
 
     private static Revision withoutRecord(Revision revision) {
-        return revision.toBuilder().clearMeta().clearFailureHistory().clearBindRecord().build();
+        return revision.toBuilder().clearMeta().clearFailureHistory().clearBindRecord().clearMountClasses().build();
     }
 
     /** Returns the failed tasks that have left the task history, but whose nodes retain their logs; oldest first. */

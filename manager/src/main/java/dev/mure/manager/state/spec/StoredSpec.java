@@ -1,5 +1,6 @@
 package dev.mure.manager.state.spec;
 
+import dev.mure.spec.ShareVolumes;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Job;
@@ -7,6 +8,7 @@ import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.ServiceOrBuilder;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
 
@@ -20,12 +22,20 @@ public final class StoredSpec {
 
     /** Copies everything except the name and the task spec from a complete spec into the service. */
     public static Service.Builder copyInto(Service.Builder service, ServiceSpec spec) {
+        if (!service.hasCreatedWithSeveralReplicas()) {
+            boolean isNew = service.getModeCase() == Service.ModeCase.MODE_NOT_SET;
+            service.setCreatedWithSeveralReplicas(isNew
+                    ? spec.hasGlobal() || spec.getReplicated().getReplicas() > 1
+                    : hasSeveralReplicas(service));
+        }
         service.clearLabels()
                 .addAllLabels(spec.getLabelsList())
                 .setUpdate(spec.getUpdate())
                 .setRollback(spec.getRollback())
                 .clearMaxUnavailable()
                 .clearShareVolumes()
+                .clearSharedTargets()
+                .addAllSharedTargets(ShareVolumes.of(spec).targets())
                 .clearSchedule()
                 .clearEndpoint();
         if (spec.hasSchedule()) {
@@ -68,6 +78,9 @@ public final class StoredSpec {
         if (service.hasShareVolumes()) {
             spec.setShareVolumes(service.getShareVolumes());
         }
+        if (ShareVolumes.ofLabel(service.getLabelsList()).targets().isEmpty()) {
+            spec.addAllSharedTargets(service.getSharedTargetsList());
+        }
         if (service.hasEndpoint()) {
             spec.setEndpoint(service.getEndpoint());
         }
@@ -86,6 +99,11 @@ public final class StoredSpec {
                             .setTotalCompletions(service.getReplicated().getReplicas()));
         }
         return service.hasGlobal() ? spec.setGlobal(service.getGlobal()) : spec.setReplicated(service.getReplicated());
+    }
+
+    /** A global service counts, however few nodes it has at the moment. */
+    public static boolean hasSeveralReplicas(ServiceOrBuilder service) {
+        return service.hasGlobal() || service.getReplicated().getReplicas() > 1;
     }
 
     /** Returns the whole spec with the revision's tasks, and its image digest. */

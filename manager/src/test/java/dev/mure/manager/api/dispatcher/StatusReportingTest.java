@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.EngineVolumeNames;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
@@ -105,7 +106,7 @@ class StatusReportingTest extends DispatcherFixture {
     }
 
     @Test
-    void storesAttachedContainers() throws Exception {
+    void storesAttachedContainersAndVolumes() throws Exception {
         AttachedContainers containers =
                 AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder().setName("db")).build();
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
@@ -114,6 +115,13 @@ class StatusReportingTest extends DispatcherFixture {
                     AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
 
             await().until(() -> state.current().node("n1").orElseThrow().getContainers().equals(containers));
+
+            agent.send(AgentMessage.newBuilder()
+                    .setHeartbeat(Heartbeat.newBuilder().setVolumes(EngineVolumeNames.newBuilder().addNames("pg")))
+                    .build());
+
+            await().until(() -> state.current().node("n1").orElseThrow().getContainers()
+                    .equals(containers.toBuilder().addVolumes("pg").build()));
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.docker.StackLabel;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
+import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -38,7 +39,11 @@ class AnonymousVolumesTest {
             """)
     void warningNamesThePathAndTheFix(String source, String target, String text) {
         assertThat(AnonymousVolumes.onUpdate(specWithMount(Mount.Type.VOLUME, source, target).build(), IMAGE))
-                .singleElement().asString().contains(text, "deleted with the task");
+                .singleElement().asString()
+                .contains(text, source.isEmpty() ? "deleted with the task" : "is lost when the task changes nodes");
+        assertThat(AnonymousVolumes.onUpdate(specWithMount(Mount.Type.VOLUME, source, target)
+                .setReplicated(ReplicatedMode.newBuilder().setReplicas(3)).build(), IMAGE))
+                .singleElement().asString().contains("deleted with the task");
     }
 
     @Test

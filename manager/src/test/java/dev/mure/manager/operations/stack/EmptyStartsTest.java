@@ -1,27 +1,35 @@
 package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.Message;
 import dev.mure.compose.ComposeProject;
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.object.ReleaseSource;
 import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.operations.service.VolumeAdoption;
+import dev.mure.manager.planning.storage.location.PathCopies;
 import dev.mure.manager.planning.storage.location.VolumeSurvey;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SlotKey;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeCopy;
+import dev.mure.v1.VolumeHolder;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -31,12 +39,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the requests that would start a service on an empty volume. */
 class EmptyStartsTest {
@@ -82,7 +92,8 @@ class EmptyStartsTest {
         volumes.addAll(check.replacedVolumes(shop.state()));
         VolumeSurvey survey = new VolumeSurvey(volumes,
                 copies.stream().filter(copy -> volumes.contains(copy.content().getVolume())).toList(), silent);
-        shop.decide(VolumeAdoption.extend(check.extend(decision, survey), check.specs(), survey));
+        shop.decide(VolumeAdoption.extend(check.extend(decision, survey, new PathCopies(List.of())), check.specs(),
+                survey));
         shop.advance(25);
     }
 
@@ -122,7 +133,7 @@ class EmptyStartsTest {
         "new, scaled to 0, false",
         "new, elsewhere, false",
         "new, cache, false",
-        "new, read-only, false",
+        "new, read-only, true",
         "new, device, false"})
     void aVolumeWithDataIsReplacedOnlyOnPurpose(String volume, String traits, boolean refused)
             throws RejectedException {
@@ -187,6 +198,115 @@ class EmptyStartsTest {
         assertThat(shop.state().tasks()).filteredOn(TaskStates::isRunning).hasSize(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"global {}", "replicated_job {}"})
+    void aReleaseLetsTheNextChangeOfAGlobalServiceOrAJobLeaveTheData(String mode) throws RejectedException {
+        shop.createStandalone("db", "db:1",
+                spec -> MountClassesTest.with(MountClassesTest.mounting("old", "/data").apply(spec), mode)).advance(25);
+        has("n1", "old", false);
+        ThrowingCallable removeMount = () -> {
+            ServiceSpec.Builder spec = shop.spec("db").toBuilder();
+            spec.getTaskBuilder().getContainerBuilder().clearMounts();
+            update(spec);
+        };
+        assertRefused(removeMount, "would get nothing at /data in place of old",
+                "'mure volume release --service shop_db old' first");
+
+        shop.decide(new ReleaseSource("shop_db", "old"));
+        update(shop.spec("db").toBuilder().addLabels(Label.newBuilder().setKey("other")));
+        assertRefused(removeMount, "'mure volume release --service shop_db old' first");
+
+        shop.decide(new ReleaseSource("shop_db", "old"));
+        assertThatCode(removeMount).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aReleaseForAJobLeavesAStoppedDatabaseItsData() throws RejectedException {
+        define("db", "old", "");
+        shop.service("dump", "tar:1",
+                spec -> StackScenario.job().apply(MountClassesTest.mounting("old", "/in").apply(spec)));
+        deploy();
+        shop.updateManually("db", StackScenario.replicas(0)).advance(5);
+
+        shop.decide(new ReleaseSource("shop_dump", "old"));
+
+        assertThat(
+                shop.state().objectNamed(NamedObject.KindCase.VOLUME, "old").orElseThrow().getVolume().getHoldersList())
+                .flatExtracting(VolumeHolder::getSlotsList).extracting(SlotKey::getServiceId)
+                .contains(shop.storedService("db").getId());
+        assertRefused(() -> shop.decide(new ReleaseSource("shop_dump", "/srv/db")), "does not write");
+        assertRefused(() -> shop.decide(new ReleaseSource("shop_db", "old")), "'mure service scale shop_db=0'");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # The other's repository, its target, the change, refused
+            db,  /data,   replace, false
+            db,  /data,   remove,  false
+            db,  /data,   alone,   true
+            db,  /backup, replace, true
+            db,  /backup, remove,  true
+            tar, /data,   replace, true
+            tar, /data,   remove,  false
+            """)
+    void aServiceMayLeaveSharedDataThatAnotherKeepsWritingAtThatTarget(String repository, String target, String change,
+            boolean refused) throws RejectedException {
+        define("db", "old", "");
+        shop.service("worker", repository + ":1", spec -> MountClassesTest
+                .with(MountClassesTest.mounting("old", target).apply(spec), "task { container { args: 'work' } }"));
+        has("n1", "old", false);
+        deploy();
+        ServiceSpec.Builder alone = shop.spec("db").toBuilder();
+        alone.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("new");
+
+        if (change.equals("remove")) {
+            shop.service("db", "db:1", spec -> spec);
+        } else {
+            define("db", "new", "");
+        }
+
+        assertThat(catchThrowable(change.equals("alone") ? () -> update(alone) : this::deploy) != null)
+                .isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            /uploads | node.id==n2 | ""                                        | true
+            /uploads | node.id==n1 | ""                                        | false
+            /uploads | node.id==n9 | ""                                        | false
+            /cache   | node.id==n2 | ""                                        | false
+            /uploads | node.id==n2 | task { placement { max_replicas: 1 } }    | false
+            /uploads | node.id==n2 | task { placement { volumes_elsewhere: true } } | false
+            """)
+    void constraintsMayForceSeparateCopiesOnlyOnRequest(String target, String constraint, String settings,
+            boolean refused) throws RejectedException {
+        define("db", "files", "pinned");
+        shop.service("web", "web:1",
+                spec -> MountClassesTest.with(MountClassesTest.mounting("files", target).apply(spec),
+                        "task { placement { constraints: '" + constraint + "' } } " + settings));
+
+        if (refused) {
+            assertRefused(this::deploy,
+                    "service shop_db and service shop_web would get separate copies of volume files");
+        } else {
+            deploy();
+            assertThat(shop.state().services()).hasSize(2);
+        }
+    }
+
+    @Test
+    void aParentsContentDoesNotReplaceAnInnerVolume() throws RejectedException {
+        UnaryOperator<ServiceSpec.Builder> outer = MountClassesTest.mounting("outer", "/data");
+        shop.service("db", "db:1", spec -> MountClassesTest.mounting("inner", "/data/db").apply(outer.apply(spec)));
+        has("n1", "outer", false);
+        has("n1", "inner", false);
+        deploy();
+
+        shop.service("db", "db:1", outer);
+
+        assertRefused(this::deploy, "would get nothing at /data/db in place of inner");
+    }
+
     @Test
     void anExternalVolumeMustExistOnlyAtItsFirstUse() throws RejectedException {
         define("db", "data-{{.Task.Slot}}", "external");
@@ -219,7 +339,7 @@ class EmptyStartsTest {
     void aConstraintIgnoresDataOnlyOnPurpose(String traits) throws RejectedException {
         has("n2", "data", false);
         define("db", "data", "pinned");
-        assertRefused(this::deploy, "the data that volume data has on n2", "volume-elsewhere");
+        assertRefused(this::deploy, "the data that volume data has on n2", "another name");
 
         define("db", "data", traits);
         deploy();

@@ -8,6 +8,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.operations.service.EmptyStarts;
 import dev.mure.manager.operations.service.ForeignWriters;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.SurveyedPaths;
 import dev.mure.manager.operations.service.VolumeAdoption;
 import dev.mure.manager.planning.explain.Explanations;
@@ -28,6 +29,7 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -41,8 +43,10 @@ import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -59,6 +63,7 @@ class ExistingVolumesTest {
 
     private final StackScenario shop = new StackScenario();
     private final List<VolumeSurvey.Copy> copies = new ArrayList<>();
+    private final Map<String, ResolvedImage> images = new HashMap<>();
     private final List<PathCopy> paths = new ArrayList<>();
     private Set<String> silent = Set.of();
 
@@ -103,10 +108,12 @@ class ExistingVolumesTest {
         List<ServiceSpec> specs = stack.getServicesList().stream().map(StackService::getSpec).toList();
         VolumeSurvey survey = new VolumeSurvey(VolumeAdoption.unknownVolumes(shop.state(), specs), copies, silent);
         DeployStack deployment =
-                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), Map.of(), shop::nextId, "");
+                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).build(), images, shop::nextId, "");
         DeployStackResponse response = shop.decide(new ForeignWriters(shop.state(), specs).extend(
                 VolumeAdoption.extend(new EmptyStarts(specs, true)
-                        .extend(new SurveyedPaths(specs, paths).inStack("shop", deployment), survey), specs, survey),
+                        .extend(new SurveyedPaths(specs, paths).inStack("shop", deployment), survey,
+                                new PathCopies(paths)),
+                        specs, survey),
                 survey, new PathCopies(paths)));
         shop.advance(25);
         return response.getWarningsList();
@@ -312,6 +319,7 @@ class ExistingVolumesTest {
         "other:1, db, '', warning",
         "db:0, db, start-first, warning",
         "db:0, db, start-first database, refusal",
+        "db:0, db, start-first with an unknown image, refusal",
         "db:0, db, on purpose, warning",
         "db:0, db, file, warning",
         "db:0, db, socket, nothing",
@@ -327,7 +335,8 @@ class ExistingVolumesTest {
         shop.service("db", "db:1", mounting("data", binding(traits.equals("read-only")).andThen(spec -> {
             switch (traits) {
                 case "auto" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.AUTO);
-                case "start-first" -> spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
+                case "start-first", "start-first with an unknown image" ->
+                        spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
                 case "start-first database" -> {
                     spec.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
                     spec.getTaskBuilder().getContainerBuilder().getMountsBuilderList().getLast().setTarget("/pgdata");
@@ -337,6 +346,11 @@ class ExistingVolumesTest {
                 default -> on(traits.contains("excluded") ? "n1" : "n2").accept(spec);
             }
         })));
+
+        if (!traits.contains("unknown image")) {
+            images.put("shop_db",
+                    new ResolvedImage(Optional.empty(), List.of(), Optional.of(ImageDetails.getDefaultInstance())));
+        }
 
         String fact = "bind source /srv is in use by container c1 on n2";
         if (outcome.equals("refusal")) {
@@ -463,7 +477,7 @@ class ExistingVolumesTest {
         shop.cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
         shop.service("app", "app:1", mounting("files", on("n1"))).service("db", "db:1",
                 mounting("files", binding(false).andThen(on("n2"))));
-        deploy();
+        shop.deploySuccessfully();
 
         assertThat(explain().getFirst().getDetails(1)).contains("mure volume move --from n1 files n2");
     }
@@ -497,10 +511,11 @@ class ExistingVolumesTest {
     }
 
     @Test
-    void aSplitVolumeIsAnnouncedExplainedAndUnited() throws RejectedException {
+    void aSplitVolumeIsRefusedExplainedAndUnited() throws RejectedException {
         shop.service("app", "app:1", mounting("files", on("n1"))).service("cron", "cron:1",
                 mounting("files", on("n2")));
-        assertThat(deploy()).singleElement().asString().startsWith("no node fits all of shop_app, shop_cron");
+        assertThatThrownBy(this::deploy).hasMessageContaining("would get separate copies of volume files");
+        shop.deploySuccessfully(); // As an earlier release has deployed it.
         has("n1", copy("files", 1));
         has("n2", VolumeCopy.newBuilder().setVolume("files").setEmpty(true));
 
@@ -522,10 +537,13 @@ class ExistingVolumesTest {
     }
 
     @Test
-    void theWarningNamesNoServiceOutsideTheStack() throws RejectedException {
+    void noMessageNamesAServiceOutsideTheStack() throws RejectedException {
         shop.createStandalone("secret", "app:1", mounting("files", on("n1").andThen(spec -> spec.clearLabels())))
                 .service("cron", "cron:1", mounting("files", on("n2")));
 
+        assertThatThrownBy(this::deploy).hasMessageStartingWith("service shop_cron and a service outside the stack");
+
+        shop.service("cron", "cron:1", mounting("files", on("n3")));
         assertThat(deploy()).singleElement().asString()
                 .startsWith("no node fits all of services outside the stack, shop_cron,");
     }
@@ -537,7 +555,7 @@ class ExistingVolumesTest {
             on("n2").accept(spec);
             return mounting("files", "data").apply(spec);
         });
-        deploy();
+        shop.deploySuccessfully();
 
         assertThat(explain().getFirst().getDetails(1)).isEqualTo("  to keep it: mure service update -d --constraint-rm"
                 + " node.id==n1 shop_app && mure service scale shop_db=0"

@@ -71,6 +71,7 @@ class MountTableTest {
         switch (kind) {
             case "named volume" -> mount.setType(Mount.Type.VOLUME).setSource("data");
             case "read-only named volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").setReadOnly(true);
+            case "scratch volume" -> mount.setType(Mount.Type.VOLUME).setSource("data").setTarget("/cache");
             case "exclusive network volume" -> mount.setType(Mount.Type.VOLUME).setSource("data")
                     .getVolumeOptionsBuilder().getDriverConfigBuilder().setName("rclone");
             case "other network volume" -> {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.operations.service.CreateService;
-import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.ImportService;
+import dev.mure.manager.operations.service.OneWriterCheck;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -50,14 +50,14 @@ class OneWriterTest {
     private final StackScenario shop = new StackScenario();
 
     private static UnaryOperator<ServiceSpec.Builder> with(String mount, int replicas, String settings) {
-        return spec -> ExclusiveMountsTest.with(StackScenario.replicas(replicas).apply(spec),
+        return spec -> MountClassesTest.with(StackScenario.replicas(replicas).apply(spec),
                 "task { container { mounts { " + mount + " } } } " + settings);
     }
 
     /** Deploys as the API does. */
     private DeployStackResponse deploy() throws RejectedException {
         DeployStackRequest request = DeployStackRequest.newBuilder().setStack(shop.stackSpec()).build();
-        DeployStackResponse response = shop.decide(ExclusiveMountCheck
+        DeployStackResponse response = shop.decide(OneWriterCheck
                 .forDeployment(new DeployStack(request, Map.of(), shop::nextId, "admin"), request.getStack()));
         shop.advance(20);
         return response;
@@ -69,9 +69,9 @@ class OneWriterTest {
     }
 
     private UpdateServiceResponse update(boolean fromDocker, String settings) throws RejectedException {
-        ServiceSpec.Builder change = ExclusiveMountsTest.with(ServiceSpec.newBuilder(), settings);
+        ServiceSpec.Builder change = MountClassesTest.with(ServiceSpec.newBuilder(), settings);
         ServiceSpec spec = shop.spec("db").toBuilder().mergeFrom(change.build()).build();
-        UpdateServiceResponse response = shop.decide(ExclusiveMountCheck.forService(
+        UpdateServiceResponse response = shop.decide(OneWriterCheck.forService(
                 new UpdateService(ServiceChanges.request(shop.storedService("db"), spec).build(), ResolvedImage.NONE),
                 spec, fromDocker));
         shop.advance(20);

@@ -1,12 +1,11 @@
 package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
-import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.service.ForeignWriters;
+import dev.mure.manager.operations.service.OneWriterCheck;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
@@ -58,10 +57,12 @@ class SharingBetweenStacksTest extends DeployerFixture {
 
     private List<String> deploy(StackSpec.Builder stack) throws RejectedException {
         List<ServiceSpec> specs = stack.getServicesList().stream().map(StackService::getSpec).toList();
-        DeployStackResponse response = shop.decide(new ForeignWriters(shop.state(), specs).extend(
-                new DeployStack(DeployStackRequest.newBuilder().setStack(stack).setPrune(true).build(), Map.of(),
-                        shop::nextId, ""),
-                new VolumeSurvey(Set.of(), List.of(), Set.of()), new PathCopies(List.of())));
+        DeployStackResponse response =
+                shop.decide(OneWriterCheck.forDeployment(new ForeignWriters(shop.state(), specs).extend(
+                        new DeployStack(DeployStackRequest.newBuilder().setStack(stack).setPrune(true).build(),
+                                Map.of(),
+                                shop::nextId, ""),
+                        new VolumeSurvey(Set.of(), List.of(), Set.of()), new PathCopies(List.of())), stack.build()));
         shop.advance(25);
         return response.getWarningsList().stream().filter(warning -> warning.contains("stack shop")).toList();
     }
@@ -85,18 +86,9 @@ class SharingBetweenStacksTest extends DeployerFixture {
         return new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all();
     }
 
-    @Test
-    void aSecondDatabaseOnAVolumeIsRefused() throws RejectedException {
-        deployShop(Mount.Type.VOLUME);
-
-        assertThatThrownBy(() -> deploy(stack("copy", "db:2", Mount.Type.VOLUME))).hasMessageContainingAll(
-                "volume data is in use by stack shop on n", "copy_db would be a second database", "'external: true'");
-        assertThat(shop.state().serviceByName("copy_db")).isEmpty();
-    }
-
     @ParameterizedTest
     @ValueSource(
-            strings = {"image", "command", "read-only", "path", "subpath", "job", "domain", "no replicas", "nodes"})
+            strings = {"image", "command", "read-only", "subpath", "job", "no replicas", "nodes"})
     void anyOtherUseOfTheVolumeWarnsOnce(String difference) throws RejectedException {
         deployShop(Mount.Type.VOLUME);
         StackSpec.Builder copy = stack("copy", difference.equals("image") ? "backup:1" : "db:1", Mount.Type.VOLUME);
@@ -104,10 +96,8 @@ class SharingBetweenStacksTest extends DeployerFixture {
         switch (difference) {
             case "command" -> spec.getTaskBuilder().getContainerBuilder().addArgs("dump");
             case "read-only" -> mountOf(spec).setReadOnly(true);
-            case "path" -> mountOf(spec).setTarget("/old");
             case "subpath" -> mountOf(spec).getVolumeOptionsBuilder().setSubpath("copy");
             case "job" -> copy.getServicesBuilder(0).setSpec(StackScenario.job().apply(spec));
-            case "domain" -> DomainFixture.with(spec, "a.test:1,tls=off");
             case "no replicas" -> spec.getReplicatedBuilder().setReplicas(0);
             case "nodes" -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n3");
             default -> {}
@@ -121,7 +111,7 @@ class SharingBetweenStacksTest extends DeployerFixture {
     @Test
     void anExternalVolumeIsSharedOnPurposeAndItsOwnerIsNotTold() throws RejectedException {
         deployShop(Mount.Type.VOLUME);
-        StackSpec.Builder copy = stack("copy", "db:1", Mount.Type.VOLUME);
+        StackSpec.Builder copy = stack("copy", "backup:1", Mount.Type.VOLUME);
         mountOf(copy.getServicesBuilder(0).getSpecBuilder()).clearVolumeOptions();
 
         assertThat(deploy(copy)).isEmpty();
@@ -132,15 +122,14 @@ class SharingBetweenStacksTest extends DeployerFixture {
         shop.remove();
         shop.advance(25);
         deploy(stack("shop", "db:2", Mount.Type.VOLUME));
-        assertThat(shop.runningImages()).isEqualTo("copy_db=db:1 db=db:2");
+        assertThat(shop.runningImages()).isEqualTo("copy_db=backup:1 db=db:2");
     }
 
     @Test
     void stacksThatShareAlreadyMayUpdateAndRenameTheirService() throws RejectedException {
         deployShop(Mount.Type.VOLUME);
-        StackSpec.Builder copy = stack("copy", "db:2", Mount.Type.VOLUME);
-        shop.deploy(false, stack("copy", "db:1", Mount.Type.VOLUME).build());
-        shop.advance(25);
+        deploy(stack("copy", "backup:1", Mount.Type.VOLUME));
+        StackSpec.Builder copy = stack("copy", "backup:2", Mount.Type.VOLUME);
 
         assertThat(deploy(copy)).isEmpty();
         copy.getServicesBuilder(0).getSpecBuilder().setName("copy_renamed");
@@ -148,21 +137,25 @@ class SharingBetweenStacksTest extends DeployerFixture {
     }
 
     @Test
-    void aSecondDatabaseOnADirectoryWarnsAndIsANote() throws RejectedException {
+    void aSecondDatabaseThatRanBeforeTheUpgradeIsANote() throws RejectedException {
         shop.cluster.availability("n2", Node.Availability.DRAIN);
-        deployShop(Mount.Type.BIND);
+        for (String name : List.of("shop", "copy")) {
+            StackSpec.Builder stack = stack(name, "db:1", Mount.Type.BIND);
+            stack.getServicesBuilder(0).getSpecBuilder().setShareVolumes(true);
+            deploy(stack);
+        }
 
-        assertThat(deploy(stack("copy", "db:1", Mount.Type.BIND)))
-                .containsExactly("bind source /srv/db is in use by stack"
-                        + " shop on n1, and service copy_db would be a second database on the same files, which can destroy them:"
-                        + " give this stack its own directory");
-        assertThat(explain()).allMatch(note -> note.getUrgency() == Urgency.URGENCY_NOTE)
+        MountClassesTest.asStoredByPreviousRelease(shop, "shop_db", "copy_db");
+
+        assertThat(explain()).filteredOn(found -> found.getCause().equals("second-database"))
+                .allMatch(note -> note.getUrgency() == Urgency.URGENCY_NOTE)
                 .extracting(Explanation::getSummary)
-                .containsExactly("shop_db runs the same image on bind source /srv/db on n1",
-                        "copy_db runs the same image on bind source /srv/db on n1");
+                .containsExactly("shop_db runs the same image on /srv/db on n1",
+                        "copy_db runs the same image on /srv/db on n1");
         assertThat(new Explanations(StackIsolation.of(shop.state(), "copy"), shop.cluster.now(),
                 ManagerObservations.HEALTHY)
-                .all()).as("for a deploy certificate").isEmpty();
+                .all()).as("for a deploy certificate").extracting(Explanation::getCause)
+                .doesNotContain("second-database");
     }
 
     @Test

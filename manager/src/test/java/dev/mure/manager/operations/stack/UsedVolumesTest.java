@@ -1,6 +1,6 @@
 package dev.mure.manager.operations.stack;
 
-import static dev.mure.manager.operations.stack.ExclusiveMountsTest.mounting;
+import static dev.mure.manager.operations.stack.MountClassesTest.mounting;
 import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -180,7 +180,8 @@ class CapacityHoldsTest {
     @Test
     void aHoldIsNotCountedTwiceForServicesThatShareAVolume() {
         PlacementScenario cluster = nodes("n1", "n2")
-                .service("app", volume("data"), memory(2))
+                .service("app", volume("data"), memory(2),
+                        spec -> spec.setContainer(spec.getContainer().toBuilder().addArgs("app")))
                 .service("db", volume("data"), memory(5), constraint("node.hostname==n2"));
 
         cluster.commit(firstTask("app"), firstTask("db"));

@@ -74,7 +74,8 @@ public final class ImageInspector {
         if (config.isEmpty()) {
             config = fetchRemote(access, deadline.remaining());
         }
-        ImageDetails.Builder details = config.map(ImageDetails::toBuilder).orElseGet(ImageDetails::newBuilder);
+        ImageDetails.Builder details = config.map(ImageDetails::toBuilder)
+                .orElseGet(() -> ImageDetails.newBuilder().setConfigurationUnknown(true));
         if (!platforms.isEmpty()) {
             details.clearPlatforms().addAllPlatforms(platforms);
         }

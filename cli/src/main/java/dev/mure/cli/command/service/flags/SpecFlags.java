@@ -12,6 +12,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.features.ProtoTime;
+import dev.mure.spec.ShareVolumes;
 import dev.mure.spec.SharedMemory;
 import dev.mure.spec.ShellCommand;
 import dev.mure.spec.VolumeElsewhereLabel;
@@ -31,6 +32,7 @@ import dev.mure.v1.TaskSpec;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -44,6 +46,8 @@ public final class SpecFlags {
 
     static final String UPDATES_GROUP = "Updates";
     public static final String MODES = "replicated, global, replicated-job or global-job";
+
+    private static final String SHARE_VOLUMES = "--share-volumes";
 
     private SpecFlags() {}
 
@@ -59,6 +63,10 @@ public final class SpecFlags {
                 .value("--job-timeout", "DURATION",
                         "Stop a run of a job that takes longer, with all its tasks and retries, and fail it; 0 = no"
                                 + " limit (default).");
+        specs.flagOrValue(SHARE_VOLUMES,
+                "Let several tasks write the same volume or directory at once; false = never. A list of targets, as in"
+                        + " `--share-volumes=/uploads,/data`, shares only these. Default: all but those that look like"
+                        + " a database's.");
         ScheduleFlags.declare(specs);
         specs.group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
@@ -95,6 +103,7 @@ public final class SpecFlags {
         fields.put("--replicas", "replicated.replicas");
         fields.put("--max-concurrent", "replicated_job.max_concurrent");
         fields.put("--max-unavailable", "max_unavailable");
+        fields.put(SHARE_VOLUMES, "share_volumes");
         fields.put("--cap-add", "task.container.capability_add");
         fields.put("--cap-drop", "task.container.capability_drop");
         fields.put("--log-driver", "task.log_driver.name");
@@ -135,6 +144,11 @@ public final class SpecFlags {
             applyJobTimeout(flags, spec);
         }
         ScheduleFlags.apply(flags, spec);
+        String sharing = flags.value(SHARE_VOLUMES);
+        if (sharing != null) {
+            (sharing.isEmpty() ? Optional.of(ShareVolumes.UNSET) : ShareVolumes.parse(sharing))
+                    .orElseThrow(() -> Flags.invalid(SHARE_VOLUMES, sharing, ShareVolumes.EXPECTED)).applyTo(spec);
+        }
         String unavailable = flags.value("--max-unavailable");
         if (unavailable != null) {
             if (unavailable.equals("none")) {

@@ -77,10 +77,6 @@ public final class SpecTable {
             FieldFlag.of("--volume-elsewhere", "",
                     "Let tasks start with an empty volume on a node other than the one that has their data.",
                     "task.placement.volumes_elsewhere"),
-            FieldFlag.of("--share-volumes", "",
-                    "Let several tasks write the same volume or directory at once; false = never. Default: all but"
-                            + " those that look like a database's.",
-                    "share_volumes"),
             FieldFlag.of("--replicas-max-per-node", "COUNT",
                     "Maximum number of tasks per node; 0 = no limit (default).",
                     "task.placement.max_replicas"),

@@ -56,9 +56,16 @@ public final class NodeViews {
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
+    /** A reader may not explore the hosts, and the names may be thousands. */
+    private static Node withoutVolumeNames(Node node) {
+        return node.getContainers().getVolumesCount() == 0
+                ? node
+                : node.toBuilder().setContainers(node.getContainers().toBuilder().clearVolumes()).build();
+    }
+
     private NodeView view(Node node, String leaderId, Predicate<String> isReachable) {
         boolean reachable = node.hasManager() && (node.getId().equals(selfId) || isReachable.test(node.getId()));
-        Node effective = withEffectiveState(node, reachable);
+        Node effective = withoutVolumeNames(withEffectiveState(node, reachable));
         return NodeView.newBuilder()
                 .setNode(Caller.current().isDeployer() ? StackIsolation.placementView(effective) : effective)
                 .setSelf(node.getId().equals(selfId))

@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.operations.object.BackupViews;
+import dev.mure.manager.operations.object.ReleaseSource;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.operations.object.RemoveVolume;
 import dev.mure.manager.operations.object.VolumeViews;
@@ -23,7 +24,9 @@ public final class VolumeCalls implements ControlMethods.MethodGroup {
         methods.list(ControlGrpc.getListVolumesMethod(), VolumeCalls::list);
         methods.write(ControlGrpc.getRemoveVolumeMethod(),
                 request -> new RemoveVolume(request.getName(), request.getOutdated()));
-        methods.write(ControlGrpc.getReleaseVolumeMethod(), request -> new ReleaseVolume(request.getName()));
+        methods.write(ControlGrpc.getReleaseVolumeMethod(), request -> request.getService().isEmpty()
+                ? new ReleaseVolume(request.getName())
+                : new ReleaseSource(request.getService(), request.getName()));
     }
 
     public static ResultPage<VolumeView> list(ListVolumesRequest request, ClusterState state) throws RejectedException {

@@ -2,8 +2,8 @@ package dev.mure.manager.api.control.service;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.api.control.ExistingDataQuery;
-import dev.mure.manager.operations.service.ExclusiveMountCheck;
 import dev.mure.manager.operations.service.HostAccessCheck;
+import dev.mure.manager.operations.service.OneWriterCheck;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ServiceSpec;
@@ -15,6 +15,6 @@ record HazardChecks(ExistingDataQuery existingData) {
     <R extends Message> Decision<R> of(Decision<R> decision, ServiceSpec spec, boolean fromDocker)
             throws RejectedException, InterruptedException {
         return HostAccessCheck.forService(
-                ExclusiveMountCheck.forService(existingData.forService(decision, spec), spec, fromDocker), spec);
+                OneWriterCheck.forService(existingData.forService(decision, spec), spec, fromDocker), spec);
     }
 }

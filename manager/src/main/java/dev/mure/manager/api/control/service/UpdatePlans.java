@@ -18,7 +18,8 @@ import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.OutdatedSlots;
 import dev.mure.manager.planning.orchestrator.ScaleDown;
 import dev.mure.manager.planning.stack.steps.StepEvaluator;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
+import dev.mure.manager.planning.storage.location.MountClasses;
+import dev.mure.manager.planning.storage.location.VolumeClient;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -28,6 +29,7 @@ import dev.mure.manager.state.store.IdSource;
 import dev.mure.spec.SpecDifference;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.Difference;
+import dev.mure.v1.MountClass;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
@@ -166,7 +168,8 @@ final class UpdatePlans {
         ClusterState after = NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis());
         Service service = after.service(serviceId).orElseThrow();
         Releases.change(state, after, service.getName()).ifPresent(plan::setRelease);
-        ExclusiveMounts.of(after, service).forEach(mount -> plan.addExclusiveMounts(mount.getTarget()));
+        List<MountClass> classes = VolumeClient.changed(after, service).mountClasses(after);
+        plan.addAllMountClasses(classes).addAllExclusiveMounts(MountClasses.exclusiveTargets(classes));
         new ScaleDown(after, service).plan().ifPresent(plan::setRemovedSlots);
         after.currentRevision(service).ifPresent(revision -> plan
                 .setImage(revision.getTask().getContainer().getImage())

@@ -13,7 +13,7 @@ import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.object.ImageValidation;
-import dev.mure.manager.operations.service.ExclusiveMountCheck;
+import dev.mure.manager.operations.service.OneWriterCheck;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.DeployStack;
@@ -139,7 +139,7 @@ public final class StackCalls implements ControlMethods.MethodGroup {
 
     private Decision<DeployStackResponse> withDataChecks(Decision<DeployStackResponse> deployment, StackSpec stack,
             ClusterState state, long nowMillis) throws InterruptedException {
-        return ExclusiveMountCheck.forDeployment(existingData.forDeployment(deployment, stack, state, nowMillis),
+        return OneWriterCheck.forDeployment(existingData.forDeployment(deployment, stack, state, nowMillis),
                 stack);
     }
 

@@ -8,7 +8,6 @@ import dev.mure.manager.planning.node.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.planning.storage.location.DataLocator;
-import dev.mure.manager.planning.storage.location.DataUse;
 import dev.mure.manager.planning.storage.location.ExcludedCopies;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.MoveUsers;
@@ -59,7 +58,6 @@ public final class DataCauses {
     private final DataLocator locator;
     /** The notes on split volumes by service id. Found on first use, because that visits every volume. */
     private @Nullable Map<String, List<Cause>> splits;
-    private @Nullable Map<String, List<DataUse>> usesBySource;
 
     public DataCauses(ClusterState state, VolumeSurvey survey) {
         this.state = state;
@@ -376,39 +374,5 @@ public final class DataCauses {
         String command() {
             return moves.moveCommand(volume, sourceId, targetId, false);
         }
-    }
-
-    /** Finds a service of another stack that runs the same database on the service's files. */
-    public Optional<Cause> secondDatabase(Service service) {
-        for (DataUse use : DataUse.of(state, service)) {
-            for (DataUse other : usesBySource().getOrDefault(use.mount().getSource(), List.of())) {
-                for (Node node : use.nodesOfFirstDatabase(state, other)) {
-                    if (!other.isExternal() && runsOn(service, node)) {
-                        return Optional.of(secondDatabase(use, other, node));
-                    }
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    private boolean runsOn(Service service, Node node) {
-        return state.tasksOnNode(node.getId()).stream()
-                .anyMatch(task -> task.getServiceId().equals(service.getId()) && TaskStates.isRunning(task));
-    }
-
-    private static Cause secondDatabase(DataUse use, DataUse other, Node node) {
-        String advice = "two databases on the same files can destroy them: give one of the stacks its own "
-                + (use.isPath() ? "directory" : "volume");
-        return new Cause(ProblemKind.SECOND_DATABASE, Urgency.URGENCY_NOTE,
-                other.client().name() + " runs the same image on " + use.describe() + " on " + node.getName(),
-                () -> new Advice(advice, ""));
-    }
-
-    private Map<String, List<DataUse>> usesBySource() {
-        if (usesBySource == null) {
-            usesBySource = DataUse.bySource(state);
-        }
-        return usesBySource;
     }
 }

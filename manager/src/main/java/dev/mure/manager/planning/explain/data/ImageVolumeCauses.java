@@ -4,6 +4,7 @@ import dev.mure.manager.planning.explain.model.Advice;
 import dev.mure.manager.planning.explain.model.Cause;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.storage.location.ImageVolumes;
+import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -24,7 +25,8 @@ public final class ImageVolumeCauses {
         return new ImageVolumes(revision.getTask().getContainer(), revision.getImageDetails())
                 .losingData(service.hasJob()).stream()
                 .map(path -> new Cause(ProblemKind.VOLUME_UNMOUNTED, Urgency.URGENCY_NOTE,
-                        "every new task loses the data in " + path + ", a VOLUME of the image that is not mounted",
+                        (VolumeTakeovers.applyTo(service) ? "a task on another node" : "every new task")
+                                + " loses the data in " + path + ", a VOLUME of the image that is not mounted",
                         () -> new Advice("save the data from the running task first, then mount a named volume at "
                                 + path + Advice.inComposeFile(service, "volumes")
                                 + "; to discard it on purpose, mount a volume without a name there", "")))

@@ -215,7 +215,7 @@ final class PlacementCauses {
             case VOLUME_OUTDATED -> "its volume is outdated there";
             case VOLUME_MOVING -> "its volume is being moved or restored there";
             case VOLUME -> "a volume of that name is being removed there";
-            case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
+            case DATA_IN_USE -> "a task of another service still uses its data there";
             case SECOND_WRITER -> "another replica writes its data there";
             case MAX_REPLICAS -> "it already has the service's maximum replicas per node";
             case CONSTRAINTS, PLATFORM, UNSUPPORTED, DEVICE, HOST_PORT, NETWORK, ADDRESS ->

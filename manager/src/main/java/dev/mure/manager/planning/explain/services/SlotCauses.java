@@ -13,7 +13,7 @@ import dev.mure.manager.planning.explain.network.RefusedDomains;
 import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.storage.location.MoveFence;
-import dev.mure.manager.planning.storage.location.RemovalFence;
+import dev.mure.manager.planning.storage.location.ServiceFence;
 import dev.mure.manager.planning.storage.location.WriterFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
@@ -90,7 +90,7 @@ public final class SlotCauses {
             case MoveFence.Moving(VolumeMove move) -> Optional.of(new MoveCauses(state).moving(move));
             case WriterFence.Writer writer -> Optional.of(new WriterCauses(state).waitingFor(writer, task));
             // This wait is only a note, which must not hide a problem.
-            case RemovalFence.Blocker blocker ->
+            case ServiceFence.Blocker blocker ->
                     EffectiveTaskState.isLost(state, task) || EffectiveTaskState.isWaitingForRegistry(task)
                             ? Optional.empty()
                             : Optional.of(dataInUse(task, blocker));
@@ -201,8 +201,13 @@ public final class SlotCauses {
                 .anyMatch(other -> EffectiveTaskState.isRunning(state, other));
     }
 
-    /** A task waits on its node until a task of a removed service has stopped using the same data. */
-    private Cause dataInUse(Task task, RemovalFence.Blocker blocker) {
+    /** A task waits on its node until a task of another service has stopped using the same data. */
+    private Cause dataInUse(Task task, ServiceFence.Blocker blocker) {
+        Optional<Service> twin = state.service(blocker.task().getServiceId())
+                .filter(other -> !other.getRemoved() && !other.hasOneOff());
+        if (twin.isPresent() && state.service(task.getServiceId()).filter(Service::hasOneOff).isEmpty()) {
+            return new WriterCauses(state).waitingForTwin(blocker, twin.get(), task);
+        }
         Advice advice = state.service(blocker.task().getServiceId())
                 .filter(run -> run.hasOneOff() && !run.getRemoved())
                 .map(run -> new Advice("wait until the command exits, or stop it", "mure service rm " + run.getName()))

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.storage.location;
 import dev.mure.manager.state.store.ClusterState;
 
 /** A reason why a task cannot start on its data yet. */
-public sealed interface DataConflict permits RemovalFence.Blocker, WriterFence.Writer, MoveFence.Moving {
+public sealed interface DataConflict permits ServiceFence.Blocker, WriterFence.Writer, MoveFence.Moving {
 
     /** Describes the task or the move that has the data. */
     String describe(ClusterState state);

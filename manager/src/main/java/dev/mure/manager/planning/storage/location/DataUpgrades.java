@@ -98,6 +98,9 @@ public final class DataUpgrades {
         boolean runsAlone = !startsFirst(state, service) && !hasSeveralReplicas(state, service);
         List<Mount> mounts = new ArrayList<>();
         for (Mount mount : revision.getTask().getContainer().getMountsList()) {
+            if (MountClasses.isScratch(state, service, revision, mount)) {
+                continue;
+            }
             for (String nodeId : nodeIds.isEmpty() ? List.of("") : nodeIds) {
                 MountKind kind = MountKind.of(mount, path -> copies.kindOn(nodeId, path));
                 // Unlike a configuration file, a database in one file has a single writer, and changes while that runs.
@@ -120,7 +123,7 @@ public final class DataUpgrades {
 
     private static boolean startsFirst(ClusterState state, Service service) {
         return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
-                && ExclusiveMounts.of(state, service).isEmpty();
+                && MountClasses.exclusive(state, service).isEmpty();
     }
 
     private static boolean hasSeveralReplicas(ClusterState state, Service service) {

@@ -104,10 +104,11 @@ final class DirectoryTies {
                 if (!RunData.isWritable(mount) || !binds.dataPaths(task).contains(path)) {
                     continue;
                 }
-                if (ExclusiveMounts.isExclusive(state, service, revision, mount)) {
+                if (MountClasses.isExclusive(state, service, revision, mount)) {
                     exclusive.add(path);
                     guarded.add(path);
-                } else if (single && !ExclusiveMounts.isScratch(mount) && !LocalVolumes.isPerNodeOrTask(path)) {
+                } else if (single && !MountClasses.isScratch(state, service, revision, mount)
+                        && !LocalVolumes.isPerNodeOrTask(path)) {
                     guarded.add(path);
                 }
             }

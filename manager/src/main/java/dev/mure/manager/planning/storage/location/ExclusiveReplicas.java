@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Keeps the replicas of a service off each other's {@linkplain ExclusiveMounts exclusive} data. A task holds its data from
+ * Keeps the replicas of a service off each other's {@linkplain MountClasses exclusive} data. A task holds its data from
  * its assignment until it has terminated, also on a node that is down. An instance serves one round of the scheduler.
  *
  * <p>An import is exempt: it places the replicas as the swarm had them.
@@ -41,7 +41,7 @@ public final class ExclusiveReplicas {
 
     /** Returns the exclusive mounts whose source is the same for all slots. */
     public static List<Mount> commonMounts(ClusterState state, Service service, Revision revision) {
-        return ExclusiveMounts.of(state, service, revision).stream()
+        return MountClasses.exclusive(state, service, revision).stream()
                 .filter(mount -> !LocalVolumes.isPerSlot(mount.getSource())).toList();
     }
 

@@ -5,6 +5,7 @@ import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
+import dev.mure.v1.Revision;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,12 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
     /** Shorter names, such as {@code sh}, are a prefix of too many words. */
     private static final int MIN_DAEMON_NAME_LENGTH = 5;
 
+    /** True if the revision's details list all of its image's volumes. Those of a revision that has run do. */
+    public static boolean areKnown(Revision revision) {
+        return revision.hasStableAt()
+                || (revision.hasImageDetails() && !revision.getImageDetails().getConfigurationUnknown());
+    }
+
     /** Returns the paths at which each task gets an anonymous volume that the spec does not list. */
     public List<String> unmounted() {
         return declared().stream().filter(path -> targets().noneMatch(path::equals)).toList();
@@ -36,7 +43,7 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
             return List.of();
         }
         return unmounted().stream()
-                .filter(path -> !ExclusiveMounts.isScratch(Mount.newBuilder().setTarget(path).build()))
+                .filter(path -> !MountTarget.of(path).hasScratchWord())
                 .filter(path -> misplacedMount(path).isPresent() || (!job && isForgottenDatabase(path))).toList();
     }
 
@@ -51,7 +58,7 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
         }
         List<String> declared = declared();
         return writable.stream().filter(mount -> !declared.contains(target(mount)))
-                .filter(mount -> isBelow(path, target(mount)) || (!ExclusiveMounts.isScratch(mount)
+                .filter(mount -> isBelow(path, target(mount)) || (!MountTarget.of(mount.getTarget()).hasScratchWord()
                         && NameSuggestion.of(path, List.of(target(mount))) != null && !isNumberedDisk(mount, path)))
                 .findFirst();
     }
@@ -77,16 +84,16 @@ public record ImageVolumes(ContainerSpec container, ImageDetails image) {
 
     private boolean isForgottenDatabase(String path) {
         List<String> declared = declared();
-        return (isBelow(path, "/var/lib") || path.equals("/data/db")) && !DISPOSABLE.contains(path)
+        return MountTarget.of(path).isDatabaseDirectory() && !DISPOSABLE.contains(path)
                 && targets().noneMatch(target -> isBelow(target, path) || declared.contains(target))
-                && !replacesProgram(path);
+                && !replacesProgram(container, path);
     }
 
     /**
      * The managers do not know the image's own command. A server is named after its image or its directory, as in
      * {@code postgres -c fsync=on} or {@code mysqld}; {@code pg_dump}, {@code mysqldump} and a shell are not.
      */
-    private boolean replacesProgram(String path) {
+    static boolean replacesProgram(ContainerSpec container, String path) {
         String program = Stream.concat(container.getCommandList().stream(), container.getArgsList().stream())
                 .findFirst().orElse("");
         if (program.isEmpty() || program.startsWith("-")) {

@@ -31,6 +31,8 @@ public final class LocalVolumes {
 
     private static final Pattern PER_NODE_OR_TASK_TEMPLATE = Pattern.compile("\\.Node\\b|\\.Task\\.(?:ID|Name)\\b");
 
+    private static final Pattern PER_TASK_TEMPLATE = Pattern.compile("\\{\\{.*\\.Task\\.(?:ID|Name)\\b");
+
     private static final Pattern PER_SLOT_TEMPLATE = Pattern.compile("\\{\\{.*\\.Task\\.Slot\\b");
 
     private LocalVolumes() {}
@@ -79,7 +81,7 @@ public final class LocalVolumes {
     }
 
     /** True if the name is a template that gives each slot its own volume. */
-    static boolean isPerSlot(String name) {
+    public static boolean isPerSlot(String name) {
         return PER_SLOT_TEMPLATE.matcher(name).find();
     }
 
@@ -118,6 +120,11 @@ public final class LocalVolumes {
     public static boolean isInMemory(Mount mount) {
         return mount.getVolumeOptions().getDriverConfig().getOptionsList().stream().anyMatch(
                 option -> option.getKey().equals("type") && List.of("tmpfs", "ramfs").contains(option.getValue()));
+    }
+
+    /** True if no later task sees what a task writes to the mount. */
+    public static boolean isTemporary(Mount mount) {
+        return mount.getSource().isEmpty() || isInMemory(mount) || PER_TASK_TEMPLATE.matcher(mount.getSource()).find();
     }
 
     private static boolean isNonLocalType(Label option) {

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.storage.location;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.MountKind;
-import dev.mure.manager.state.spec.StackWriters;
+import dev.mure.manager.state.spec.MountWriters;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Service;
@@ -29,7 +29,7 @@ public record MountedData(String source, String subpath, String nodeId) {
     /** Returns all that the task writes if it runs on the node. */
     public static List<MountedData> writtenBy(ClusterState state, Task task, String nodeId) {
         return state.revision(task.getServiceId(), task.getRevision()).stream()
-                .flatMap(revision -> StackWriters.writtenMounts(revision.getTask()))
+                .flatMap(revision -> MountWriters.writtenMounts(revision.getTask()))
                 .map(mount -> of(state, task, mount, nodeId)).toList();
     }
 
@@ -47,6 +47,10 @@ public record MountedData(String source, String subpath, String nodeId) {
 
     public boolean isOnSharedStorage() {
         return nodeId.isEmpty();
+    }
+
+    DataClaim claim() {
+        return source.startsWith("/") ? DataClaim.HostPath.of(source) : new DataClaim.Volume(source);
     }
 
     /** Returns, for example, {@code volume pg} or {@code /srv/db}. */

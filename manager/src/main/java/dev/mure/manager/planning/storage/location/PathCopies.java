@@ -128,7 +128,7 @@ public final class PathCopies {
     }
 
     /** True if the node has reported that the path is missing or empty. */
-    boolean lacksContent(String nodeId, String path) {
+    public boolean lacksContent(String nodeId, String path) {
         return on(nodeId, path).filter(copy -> weight(copy) == 0).isPresent();
     }
 

@@ -47,13 +47,13 @@ public final class ReplicaVolumes {
         Task first = Task.newBuilder().setServiceId(service.getId()).setSlot(1).build();
         return LocalVolumes.namedMounts(spec)
                 .filter(mount -> !mount.getReadOnly() && written.contains(mount.getSource())
-                        && !ExclusiveMounts.isScratch(mount)
-                        && !ExclusiveMounts.isExclusive(state, service, revision, mount))
+                        && !MountClasses.isScratch(state, service, revision, mount)
+                        && !MountClasses.isExclusive(state, service, revision, mount))
                 .map(mount -> ExpandedSpec.expand(state, service, first, mount.getSource())).distinct().toList();
     }
 
     /** A fixed port on the host is a limit of one replica per node. */
-    private static boolean asksForSeparateCopies(Service service, TaskSpec spec) {
+    static boolean asksForSeparateCopies(Service service, TaskSpec spec) {
         Placement placement = spec.getPlacement();
         return service.hasGlobal() || service.hasOneOff() || placement.getVolumesElsewhere()
                 || placement.getMaxReplicas() > 0 || placement.getPreferencesCount() > 0

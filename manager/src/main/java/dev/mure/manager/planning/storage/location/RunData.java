@@ -77,20 +77,20 @@ public final class RunData {
     }
 
     /** Returns a task that may be using the data that a one-off task writes to, or that has the first claim to it. */
-    public static Optional<RemovalFence.Blocker> otherUser(ClusterState state, Task run) {
-        Optional<RemovalFence.Blocker> local =
+    public static Optional<ServiceFence.Blocker> otherUser(ClusterState state, Task run) {
+        Optional<ServiceFence.Blocker> local =
                 otherUser(state, run, writtenBy(state, run), state.tasksOnNode(run.getNodeId()));
         List<DataClaim> remote = writtenOverNetworkBy(state, run);
         return local.isPresent() || remote.isEmpty() ? local : otherUser(state, run, remote, state.tasks());
     }
 
-    private static Optional<RemovalFence.Blocker> otherUser(ClusterState state, Task run, List<DataClaim> written,
+    private static Optional<ServiceFence.Blocker> otherUser(ClusterState state, Task run, List<DataClaim> written,
             Collection<Task> candidates) {
         for (Task other : candidates) {
             if (!other.getId().equals(run.getId()) && TaskStates.occupiesNode(other) && goesFirst(state, other, run)) {
                 for (DataClaim claim : claims(state, other, _ -> true)) {
                     if (written.stream().anyMatch(claim::overlaps)) {
-                        return Optional.of(new RemovalFence.Blocker(other, claim));
+                        return Optional.of(new ServiceFence.Blocker(other, claim));
                     }
                 }
             }

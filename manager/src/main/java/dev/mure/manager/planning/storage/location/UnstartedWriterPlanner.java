@@ -19,7 +19,7 @@ public final class UnstartedWriterPlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         for (Task task : changed.tasksIn(state)) {
             if (task.getDesired().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.isLost(state, task)
-                    && task.getOnlyNodeId().isEmpty() && ExclusiveMounts.of(state, task).stream()
+                    && task.getOnlyNodeId().isEmpty() && MountClasses.exclusive(state, task).stream()
                             .anyMatch(mount -> MountedData.of(state, task, mount, task.getNodeId())
                                     .isOnSharedStorage())) {
                 plan.orphan(task, "the task's node is down");

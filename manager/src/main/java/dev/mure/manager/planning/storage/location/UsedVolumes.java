@@ -75,7 +75,7 @@ public final class UsedVolumes {
             return false;
         }
         Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot.getSlot()).build();
-        return ExclusiveMounts.of(state, service).stream()
+        return MountClasses.exclusive(state, service).stream()
                 .anyMatch(mount -> ExpandedSpec.expand(state, task, mount.getSource()).equals(volume));
     }
 

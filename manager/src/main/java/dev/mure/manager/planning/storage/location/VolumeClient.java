@@ -3,12 +3,13 @@ package dev.mure.manager.planning.storage.location;
 import dev.mure.features.VolumeNames;
 import dev.mure.manager.state.spec.BindSources;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ShareVolumes;
 import dev.mure.spec.VolumeElsewhereLabel;
 import dev.mure.spec.placement.Constraints;
-import dev.mure.v1.GlobalMode;
-import dev.mure.v1.Job;
 import dev.mure.v1.Mount;
+import dev.mure.v1.MountClass;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -28,8 +29,6 @@ import java.util.stream.IntStream;
 
 /**
  * A service that mounts local volumes: as it is, or as a request or a waiting step of a deployment will make it.
- *
- * @param service has only the fields that placement needs if it is not the stored one
  */
 public record VolumeClient(Service service, Revision revision) {
 
@@ -44,30 +43,27 @@ public record VolumeClient(Service service, Revision revision) {
     public static VolumeClient of(ClusterState state, ServiceVersion version) {
         ServiceSpec spec = VolumeElsewhereLabel.apply(version.getSpec());
         Service.Builder service = state.serviceByName(spec.getName()).map(Service::toBuilder)
-                .orElseGet(() -> Service.newBuilder().setId("new/" + spec.getName()).setName(spec.getName()))
-                .clearLabels().addAllLabels(spec.getLabelsList()).setEndpoint(spec.getEndpoint())
-                .clearShareVolumes();
-        if (spec.hasShareVolumes()) {
-            service.setShareVolumes(spec.getShareVolumes());
-        }
-        if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && !service.hasJob()) {
-            service.setJob(Job.getDefaultInstance());
-        }
-        if (spec.hasGlobal() || spec.hasGlobalJob()) {
-            service.setGlobal(GlobalMode.getDefaultInstance());
-        } else if (spec.getReplicated().hasReplicas()) {
-            service.setReplicated(spec.getReplicated());
-        } else {
+                .orElseGet(() -> Service.newBuilder().setId("new/" + spec.getName()).setName(spec.getName()));
+        StoredSpec.copyInto(service, spec);
+        if (!service.hasGlobal() && !spec.getReplicated().hasReplicas()) {
             service.getReplicatedBuilder().setReplicas(Math.max(1, spec.getReplicatedJob().getTotalCompletions()));
         }
-        Revision.Builder revision =
-                Revision.newBuilder().setTask(spec.getTask()).setImageDetails(version.getImageDetails());
+        Revision.Builder revision = Revision.newBuilder().setTask(spec.getTask());
+        if (version.hasImageDetails()) {
+            revision.setImageDetails(version.getImageDetails());
+        }
         for (Mount.Builder mount : revision.getTaskBuilder().getContainerBuilder().getMountsBuilderList()) {
             if (mount.getType() == Mount.Type.TYPE_UNSPECIFIED) {
                 mount.setType(Mount.Type.VOLUME);
             }
         }
         return new VolumeClient(service.build(), revision.build());
+    }
+
+    /** Returns a service that a request has just changed, without the classes that the planners have yet to correct. */
+    public static VolumeClient changed(ClusterState state, Service service) {
+        return new VolumeClient(service,
+                state.currentRevision(service).orElseThrow().toBuilder().clearMountClasses().build());
     }
 
     /** Returns the services that follow their local volumes, as they will be after the deployments under way. */
@@ -122,24 +118,51 @@ public record VolumeClient(Service service, Revision revision) {
     /** As {@link #writableMounts}, but also returns the volumes that are only read. */
     public List<Mount> dataMounts(ClusterState state) {
         List<String> paths = BindSources.writable(task());
-        List<Mount> mounts = new ArrayList<>();
-        for (Mount mount : task().getContainer().getMountsList()) {
-            String source = BindSources.normalize(mount.getSource());
-            if (!source.isEmpty() && !LocalVolumes.isPerNodeOrTask(source) && (mount.getType() == Mount.Type.VOLUME
-                    || (RunData.isWritable(mount) && paths.contains(source)))) {
-                int slots = LocalVolumes.isPerSlot(source) ? queriedSlots() : 1;
-                for (int slot = 1; slot <= slots; slot++) {
-                    Task task = Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build();
-                    mounts.add(mount.toBuilder().setSource(ExpandedSpec.expand(state, service, task, source)).build());
-                }
-            }
-        }
-        return mounts;
+        return task().getContainer().getMountsList().stream()
+                .filter(mount -> mount.getType() == Mount.Type.VOLUME
+                        || (RunData.isWritable(mount) && paths.contains(BindSources.normalize(mount.getSource()))))
+                .flatMap(mount -> expand(state, mount).stream()).toList();
     }
 
-    /** True if the mount is scratch and not exclusive, so that a task may start without its data. */
-    public boolean isDisposable(ClusterState state, Mount mount) {
-        return ExclusiveMounts.isScratch(mount) && !ExclusiveMounts.isExclusive(state, service, revision, mount);
+    /**
+     * Returns the mount with its source expanded: once, or for each slot if the source is named after that. Returns none
+     * if it has no source, or one that depends on the node or the task.
+     */
+    public List<Mount> expand(ClusterState state, Mount mount) {
+        String source = BindSources.normalize(mount.getSource());
+        int slots = LocalVolumes.isPerSlot(source) ? queriedSlots() : 1;
+        return source.isEmpty() || LocalVolumes.isPerNodeOrTask(source)
+                ? List.of()
+                : IntStream.rangeClosed(1, slots)
+                        .mapToObj(slot -> Task.newBuilder().setServiceId(service.getId()).setSlot(slot).build())
+                        .map(task -> mount.toBuilder().setSource(ExpandedSpec.expand(state, service, task, source))
+                                .build())
+                        .toList();
+    }
+
+    public List<MountClass> mountClasses(ClusterState state) {
+        return MountClasses.of(state, service, revision);
+    }
+
+    public boolean isScratch(ClusterState state, Mount mount) {
+        return MountClasses.isScratch(state, service, revision, mount);
+    }
+
+    public boolean isExclusive(ClusterState state, Mount mount) {
+        return MountClasses.isExclusive(state, service, revision, mount);
+    }
+
+    public boolean isSharedByChoice(Mount mount) {
+        return MountClassifier.choiceFor(ShareVolumes.of(service), mount).orElse(false);
+    }
+
+    public boolean asksForSeparateCopies() {
+        return ReplicaVolumes.asksForSeparateCopies(service, task());
+    }
+
+    /** True for a service that has tasks, and is no job. */
+    public boolean keepsRunning() {
+        return !service.hasJob() && (service.hasGlobal() || replicas() > 0);
     }
 
     public boolean followsItsData() {

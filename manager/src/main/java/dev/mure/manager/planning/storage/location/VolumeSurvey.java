@@ -2,12 +2,14 @@ package dev.mure.manager.planning.storage.location;
 
 import dev.mure.docker.text.ByteSize;
 import dev.mure.features.ProtoTime;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ForeignWriter;
 import dev.mure.v1.Node;
 import dev.mure.v1.VolumeCopy;
 import dev.mure.v1.VolumeMeasured;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -58,6 +60,13 @@ public record VolumeSurvey(Set<String> volumes, List<Copy> copies, Set<String> s
 
     public Optional<Copy> copyOn(String volume, String nodeId) {
         return copiesOf(volume).stream().filter(copy -> copy.node().getId().equals(nodeId)).findFirst();
+    }
+
+    /** Returns the silent nodes that had a volume of this name when they last reported, ordered by name. */
+    public List<Node> silentHolders(ClusterState state, String volume) {
+        return silentNodeIds.stream().flatMap(id -> state.node(id).stream())
+                .filter(node -> node.getContainers().getVolumesList().contains(volume))
+                .sorted(Comparator.comparing(Node::getName)).toList();
     }
 
     /** True if the node has said whether it has the volume. */

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.storage.location;
 
 import dev.mure.manager.planning.task.EffectiveTaskState;
-import dev.mure.manager.state.spec.StackWriters;
+import dev.mure.manager.state.spec.MountWriters;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mount;
@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Keeps a task off the shared storage of an {@linkplain ExclusiveMounts exclusive mount} while its predecessor on another
+ * Keeps a task off the shared storage of an {@linkplain MountClasses exclusive mount} while its predecessor on another
  * node may still write there. A node that is down may only be cut off, so its task counts until the agent reports its end
  * or a user removes the node. The scheduler keeps the other slots away ({@link ExclusiveReplicas}).
  */
@@ -42,14 +42,14 @@ public final class WriterFence {
 
     /** Returns a lost task of the same slot, or a task of a removed service, that writes the task's exclusive data. */
     public Optional<Writer> writerBefore(Task task) {
-        for (Mount mount : ExclusiveMounts.of(state, task)) {
+        for (Mount mount : MountClasses.exclusive(state, task)) {
             MountedData data = MountedData.of(state, task, mount, task.getNodeId());
             if (!data.isOnSharedStorage()) {
                 continue;
             }
             Stream<Task> lost = state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
                     .filter(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.isLost(state, other));
-            Stream<Task> removed = StackWriters.mounting(state, mount.getSource())
+            Stream<Task> removed = MountWriters.mounting(state, mount.getSource())
                     .filter(service -> service.getRemoved() && !service.hasOneOff())
                     .flatMap(service -> state.tasksOfService(service.getId()).stream());
             Optional<Task> writer = Stream.concat(lost, removed).filter(other -> mayWrite(other, data)).findFirst();
@@ -63,7 +63,7 @@ public final class WriterFence {
     /** Returns a lost task that any successor will have to wait for. */
     public Optional<Writer> asLostWriter(Task task) {
         return EffectiveTaskState.isLost(state, task)
-                ? ExclusiveMounts.of(state, task).stream()
+                ? MountClasses.exclusive(state, task).stream()
                         .map(mount -> MountedData.of(state, task, mount, task.getNodeId()))
                         .filter(data -> data.isOnSharedStorage() && mayWrite(task, data)).findFirst()
                         .map(data -> new Writer(task, data))

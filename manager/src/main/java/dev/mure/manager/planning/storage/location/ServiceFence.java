@@ -4,6 +4,7 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -17,15 +18,16 @@ import java.util.Optional;
  * Prevents tasks from starting on data that a task of a removed service still uses. Slots serialize the tasks of one
  * service, but nothing else serializes a removed service and the service that is created in its place.
  *
- * <p>Also keeps other tasks off the data of a one-off task that does not share it, and the reverse ({@link RunData}).
+ * <p>Also keeps {@link Twins} off each other's exclusive data, other tasks off the data of a one-off task that does not
+ * share it, and the reverse ({@link RunData}).
  *
  * <p>A task on a node that is down counts as running, because it may be until the node returns and reports otherwise.
  *
  * <p>Caches lookups for one state. Tasks without volumes or bind mounts cost one revision lookup.
  */
-public final class RemovalFence {
+public final class ServiceFence {
 
-    /** A task of a removed service or a one-off task that has not terminated, and the data that it uses. */
+    /** A task of another service that has not terminated, and the data that it uses. */
     public record Blocker(Task task, DataClaim data) implements DataConflict {
 
         /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
@@ -42,30 +44,36 @@ public final class RemovalFence {
     }
 
     private final ClusterState state;
+    private final Twins twins;
     private final Map<String, List<Blocker>> blockersByNode = new HashMap<>();
     private Optional<List<Service>> fencingCache = Optional.empty();
 
-    public RemovalFence(ClusterState state) {
+    public ServiceFence(ClusterState state) {
         this.state = state;
+        this.twins = new Twins(state);
     }
 
     /** True if the first task of a new slot must go through the start gate instead of starting immediately. */
     public boolean mayBlock(Service service) {
-        return state.currentRevision(service)
-                .filter(revision -> PersistentData.isUsedBy(revision.getTask()))
-                .isPresent() && !fencingServices().isEmpty();
+        return state.currentRevision(service).filter(revision -> mayBlock(service, revision)).isPresent();
     }
 
     /** True if the task may have a blocker on some node. */
     public boolean mayBlock(Task task) {
-        return PersistentData.isUsedBy(state, task) && !fencingServices().isEmpty();
+        return state.revision(task.getServiceId(), task.getRevision()).filter(revision -> mayBlock(
+                state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance), revision)).isPresent();
+    }
+
+    private boolean mayBlock(Service service, Revision revision) {
+        return PersistentData.isUsedBy(revision.getTask())
+                && (!fencingServices().isEmpty() || twins.mayBlock(service, revision));
     }
 
     /** Returns the blocker that a gated task waits for on its node. */
     public Optional<Blocker> blockerOf(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupiesNode(task)
                 && PersistentData.isUsedBy(state, task)
-                        ? find(task)
+                        ? find(task).or(() -> twins.blockerOn(task.getNodeId(), task))
                         : Optional.empty();
     }
 
@@ -81,7 +89,9 @@ public final class RemovalFence {
 
     /** Returns the blocker that the task would have if it were placed on the node. */
     public Optional<Blocker> blockerOn(String nodeId, Task task) {
-        return blockersOn(nodeId).isEmpty() ? Optional.empty() : find(task.toBuilder().setNodeId(nodeId).build());
+        Optional<Blocker> blocker =
+                blockersOn(nodeId).isEmpty() ? Optional.empty() : find(task.toBuilder().setNodeId(nodeId).build());
+        return blocker.or(() -> twins.blockerOn(nodeId, task));
     }
 
     private Optional<Blocker> find(Task task) {

@@ -31,9 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the fence on a removed service's data: {@code old} has been removed but is still stopping, and {@code web}
- * mounts the same data.
+ * mounts the same data, with another program.
  */
-class RemovalFenceTest {
+class ServiceFenceTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
@@ -69,7 +69,8 @@ class RemovalFenceTest {
         return cluster.commit(
                 Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId(name).setNumber(1)
                         .setTask(TaskSpec.newBuilder()
-                                .setContainer(ContainerSpec.newBuilder().setImage("v1").addMounts(mount(data))))),
+                                .setContainer(ContainerSpec.newBuilder().setImage("v1").addArgs(name)
+                                        .addMounts(mount(data))))),
                 Mutation.newBuilder().setPutService(service));
     }
 
@@ -138,7 +139,7 @@ class RemovalFenceTest {
         removeOldService(create(cluster, "web", "pg", "replicated")).availability("n1", Node.Availability.ACTIVE);
         assertThat(cluster.slot(1)).isEqualTo("v1 running/pending");
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
-        assertThat(explanation(cluster).getSummary()).contains("a removed service still uses its data on 1 node");
+        assertThat(explanation(cluster).getSummary()).contains("another service still uses its data on 1 node");
         assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
     }
 

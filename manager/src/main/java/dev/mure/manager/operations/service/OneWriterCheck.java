@@ -3,19 +3,19 @@ package dev.mure.manager.operations.service;
 import com.google.protobuf.Message;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.NextState;
-import dev.mure.manager.planning.storage.location.ExclusiveMounts;
 import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.storage.location.MountedData;
 import dev.mure.manager.planning.storage.location.VolumeClient;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.spec.StackWriters;
+import dev.mure.manager.state.spec.MountWriters;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShareVolumes;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Mount;
-import dev.mure.v1.NamedObject;
+import dev.mure.v1.MountClass;
 import dev.mure.v1.Node;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackChange;
@@ -24,43 +24,49 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Refuses a request that asks for several replicas on the data of an exclusive mount, unless the service has them
- * already. Wraps a decision that includes its survey of paths, which tells files and shared storage apart.
+ * Refuses a request that adds a writer to the data of an exclusive mount: a further replica, or a {@link SecondWriter}.
+ * Wraps a decision that includes its survey of paths, which tells files and shared storage apart.
  */
-public final class ExclusiveMountCheck {
+public final class OneWriterCheck {
 
-    private ExclusiveMountCheck() {}
+    private OneWriterCheck() {}
 
     /**
      * Extends the creation or update of a service.
      *
      * @param fromDocker true if the request came through Docker's API. That client sends a stack's services one by one,
-     *     so another writer may be yet to come, and the extra replicas wait instead.
+     *     so a partner or the twin's own change may be yet to come, and the extra tasks wait instead.
      */
     public static <R extends Message> Decision<R> forService(Decision<R> decision, ServiceSpec spec,
             boolean fromDocker) {
         if (spec.getTask().getContainer().getMountsCount() == 0) {
             return decision;
         }
+        String onPurpose = fromDocker ? "add the service label " + ShareVolumes.LABEL + "=true" : "add --share-volumes";
+        Optional<String> partOfStack = StackLabel.stackOf(spec.getLabelsList()).filter(_ -> fromDocker);
         return (pending, nowMillis) -> {
             DecisionResult<R> result = decision.decide(pending, nowMillis);
-            ClusterState after = NextState.of(pending, result.mutations(), nowMillis);
-            Optional<String> hazard = stored(after, spec.getName()).flatMap(next -> findHazard(pending, after, next));
+            PlannedServices before = new PlannedServices(pending, Optional.empty());
+            PlannedServices after =
+                    new PlannedServices(NextState.of(pending, result.mutations(), nowMillis), Optional.empty());
+            Optional<VolumeClient> next = after.named(spec.getName());
+            Optional<SecondWriter> twin = next.flatMap(client -> SecondWriter.introduced(before, after, client));
+            Optional<String> hazard = twin.map(SecondWriter::describe)
+                    .or(() -> next.flatMap(client -> findExtraReplicas(pending, after.state(), client)));
             if (hazard.isEmpty()) {
                 return result;
             }
-            if (fromDocker && StackLabel.stackOf(spec.getLabelsList()).isPresent()) {
-                return ExtendedResult.of(pending, result, result.mutations(), List.of("the extra replicas wait: "
-                        + hazard.get() + "add the service label " + ShareVolumes.LABEL + "=true"));
+            if (partOfStack.isEmpty()
+                    || twin.filter(second -> second.isBeyond(after.state(), partOfStack.get())).isPresent()) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, hazard.get() + onPurpose);
             }
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    hazard.get() + (fromDocker
-                            ? "add the service label " + ShareVolumes.LABEL + "=true"
-                            : "add --share-volumes"));
+            return ExtendedResult.of(pending, result, result.mutations(), List.of(
+                    (twin.isPresent() ? "the new tasks wait: " : "the extra replicas wait: ") + hazard.get()
+                            + onPurpose));
         };
     }
 
-    /** Extends a deployment, and adds the exclusive mounts to its changes. */
+    /** Extends a deployment, and adds the classes of the mounts to its changes. */
     public static Decision<DeployStackResponse> forDeployment(Decision<DeployStackResponse> deployment,
             StackSpec stack) {
         if (stack.getServicesList().stream()
@@ -69,32 +75,34 @@ public final class ExclusiveMountCheck {
         }
         return (pending, nowMillis) -> {
             DecisionResult<DeployStackResponse> result = deployment.decide(pending, nowMillis);
-            ClusterState after = NextState.of(pending, result.mutations(), nowMillis);
+            PlannedServices before = new PlannedServices(pending, Optional.empty());
+            PlannedServices after = new PlannedServices(NextState.of(pending, result.mutations(), nowMillis),
+                    Optional.of(stack.getName()));
             DeployStackResponse.Builder response = result.response().toBuilder();
             for (StackChange.Builder change : response.getChangesBuilderList()) {
-                if (change.getKind().equals("service") && (change.getEffect() == StackChange.Effect.CREATED
-                        || change.getEffect() == StackChange.Effect.CHANGED)) {
-                    Optional<VolumeClient> next = planned(after, Optional.of(stack.getName()), change.getName());
-                    Optional<String> hazard = next.flatMap(client -> findHazard(pending, after, client));
-                    if (hazard.isPresent()) {
-                        throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service "
-                                + change.getName() + ": " + hazard.get() + "add 'x-mure: {share-volumes: true}'");
-                    }
-                    next.ifPresent(client -> change
-                            .addAllExclusiveMounts(
-                                    ExclusiveMounts.targets(after, client.service(), client.revision())));
+                Optional<VolumeClient> next = change.getKind().equals("service")
+                        && (change.getEffect() == StackChange.Effect.CREATED
+                                || change.getEffect() == StackChange.Effect.CHANGED)
+                                        ? after.named(change.getName())
+                                        : Optional.empty();
+                if (next.isPresent()) {
+                    requireOneWriter(before, after, next.get());
+                    List<MountClass> classes = next.get().mountClasses(after.state());
+                    change.addAllMountClasses(classes).addAllExclusiveMounts(MountClasses.exclusiveTargets(classes));
                 }
             }
             return new DecisionResult<>(result.mutations(), result.request(), response.build());
         };
     }
 
-    /** Returns a service as it will be once its stack's deployment has reached it. */
-    static Optional<VolumeClient> planned(ClusterState state, Optional<String> stack, String name) {
-        return stack.flatMap(found -> state.objectNamed(NamedObject.KindCase.STACK, found)).stream()
-                .flatMap(object -> object.getStack().getRollout().getStepsList().stream())
-                .filter(step -> step.hasNext() && step.getServiceName().equals(name)).findFirst()
-                .map(step -> VolumeClient.of(state, step.getNext())).or(() -> stored(state, name));
+    private static void requireOneWriter(PlannedServices before, PlannedServices after, VolumeClient next)
+            throws RejectedException {
+        Optional<String> hazard = SecondWriter.introduced(before, after, next).map(SecondWriter::describe)
+                .or(() -> findExtraReplicas(before.state(), after.state(), next));
+        if (hazard.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "service " + next.name() + ": " + hazard.get() + "add 'x-mure: {share-volumes: true}'");
+        }
     }
 
     private static Optional<VolumeClient> stored(ClusterState state, String name) {
@@ -103,7 +111,7 @@ public final class ExclusiveMountCheck {
     }
 
     /** Returns the refusal, up to the words that say "on purpose" in the client's syntax. */
-    private static Optional<String> findHazard(ClusterState before, ClusterState after, VolumeClient next) {
+    private static Optional<String> findExtraReplicas(ClusterState before, ClusterState after, VolumeClient next) {
         for (Mount mount : ExclusiveReplicas.commonMounts(after, next.service(), next.revision())) {
             boolean shared = MountedData.isSameOnAllNodes(after, next.service(), mount);
             long writers = writers(after, next, shared);
@@ -111,7 +119,7 @@ public final class ExclusiveMountCheck {
                 continue;
             }
             boolean hasHazard = ExclusiveReplicas.shareNow(after, next.service(), mount)
-                    ? ShareVolumes.of(next.service()).isEmpty() || hasChosen(before, next)
+                    ? ShareVolumes.of(next.service()).all().isEmpty() || hasChosen(before, next)
                     : stored(before, next.name())
                             .filter(old -> writes(old, mount) && writers(before, old, shared) >= writers).isPresent();
             if (!hasHazard) {
@@ -123,7 +131,8 @@ public final class ExclusiveMountCheck {
 
     /** True if the service had ruled out sharing before this request. */
     private static boolean hasChosen(ClusterState before, VolumeClient next) {
-        return before.serviceByName(next.name()).flatMap(ShareVolumes::of).equals(Optional.of(false));
+        return before.serviceByName(next.name()).flatMap(service -> ShareVolumes.of(service).all())
+                .equals(Optional.of(false));
     }
 
     /** Counts the replicas that nothing in the spec keeps off the same data. */
@@ -135,7 +144,7 @@ public final class ExclusiveMountCheck {
     }
 
     private static boolean writes(VolumeClient client, Mount mount) {
-        return StackWriters.writtenMounts(client.task()).anyMatch(other -> other.getSource().equals(mount.getSource()));
+        return MountWriters.writtenMounts(client.task()).anyMatch(other -> other.getSource().equals(mount.getSource()));
     }
 
     private static String describe(VolumeClient client, Mount mount, long writers, boolean shared) {

@@ -68,6 +68,7 @@ class ExtensionTableTest {
                 image: db
                 x-mure:
                   health-tcp: 5432
+                  share-volumes: false
                   update-canary: 1
                   update-pause-after:
                     - 2
@@ -75,7 +76,6 @@ class ExtensionTableTest {
                   primary-cmd: is-leader | grep -q yes
                   unhealthy-action: keep
                   volume-elsewhere: true
-                  share-volumes: false
                   restart-max-delay: 1m0s
               report:
                 image: report

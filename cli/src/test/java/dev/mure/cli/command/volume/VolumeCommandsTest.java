@@ -10,6 +10,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.ReleaseVolumeRequest;
 import dev.mure.v1.ReleaseVolumeResponse;
 import dev.mure.v1.RemoveVolumeResponse;
 import dev.mure.v1.VolumeNode;
@@ -107,5 +108,15 @@ class VolumeCommandsTest {
         manager.respond("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
         assertThat(CliRun.of(manager, "volume", "release", "dbdata"))
                 .isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", ""));
+    }
+
+    @Test
+    void releasesADirectoryForOneService() throws IOException {
+        manager.respond("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
+
+        CliRun.of(manager, "volume", "release", "--service", "dump", "/srv/db");
+
+        assertThat(ReleaseVolumeRequest.parseFrom(manager.bodies("ReleaseVolume").getFirst()))
+                .returns("dump", ReleaseVolumeRequest::getService).returns("/srv/db", ReleaseVolumeRequest::getName);
     }
 }

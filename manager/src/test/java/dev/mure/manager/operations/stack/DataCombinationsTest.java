@@ -106,8 +106,8 @@ class DataCombinationsTest {
         TEMPORARY("A `tmpfs` or a volume without a name"),
         IMAGE_VOLUME("An image's `VOLUME` that you do not mount"),
         NEW_NAMES("A new service on a new volume or directory"),
-        DRIVER("a new volume with driver options"),
-        PARTNER("whose mount is not exclusive, as that of [partners]");
+        DRIVER("A new volume with driver options"),
+        PARTNER("Two databases that count as [partners]");
 
         final String words;
 

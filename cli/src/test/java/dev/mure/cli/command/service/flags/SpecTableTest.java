@@ -45,6 +45,8 @@ class SpecTableTest {
             Map.entry("task.container.image", "an argument of create, --image of update"),
             Map.entry("task.container.pushed_image", "the managers derive it from the image"),
             Map.entry("task.container.args", "arguments of create, --args of update"),
+            Map.entry("share_volumes", "--share-volumes, which sets two fields"),
+            Map.entry("shared_targets", "--share-volumes, which sets two fields"),
             Map.entry("rollback.shares", ONLY_UPDATES),
             Map.entry("rollback.no_judge", "a rollback is never judged"),
             Map.entry("rollback.canary", ONLY_UPDATES),

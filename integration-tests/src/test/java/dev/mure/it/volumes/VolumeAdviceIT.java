@@ -127,11 +127,11 @@ class VolumeAdviceIT {
     /** The service that has to stop ignores its stop signal. */
     @Test
     void aSplitVolumeIsUnitedBesideOtherData() throws IOException {
-        mure.type("mure " + create("app", "files", "--constraint node.hostname==a1")).succeeded();
+        mure.type("mure " + create("app", "files", "--share-volumes --constraint node.hostname==a1")).succeeded();
         Files.writeString(SHARED.engine("a1").volumePath("files").resolve("file"), "real");
         mure.type("mure "
                 + create("cron", "files", "-d --constraint node.hostname==a2 --mount source=spool,target=/spool"
-                        + " --stop-signal WINCH --stop-grace-period 5s")
+                        + " --share-volumes --stop-signal WINCH --stop-grace-period 5s")
                 + " && mure volume release files").succeeded();
         CommandWaits.awaiting("the split is noted").untilAsserted(
                 () -> assertThat(mure.run("explain", "cron").out()).contains("volume files is not shared"));

@@ -537,6 +537,18 @@ class ExistingVolumesTest {
     }
 
     @Test
+    void twinsAreNotAdvisedToUniteTheirCopies() throws RejectedException {
+        Consumer<ServiceSpec.Builder> exclusive = spec -> spec.setShareVolumes(false);
+        shop.service("db", "db:1", mounting("files", on("n1").andThen(exclusive)))
+                .service("twin", "db:1", mounting("files", on("n2").andThen(exclusive))).deploySuccessfully();
+
+        assertThat(explain()).singleElement().satisfies(split -> {
+            assertThat(split.getDetailsList()).isEmpty();
+            assertThat(split.getStep()).startsWith("shop_db and shop_twin may not write one copy");
+        });
+    }
+
+    @Test
     void noMessageNamesAServiceOutsideTheStack() throws RejectedException {
         shop.createStandalone("secret", "app:1", mounting("files", on("n1").andThen(spec -> spec.clearLabels())))
                 .service("cron", "cron:1", mounting("files", on("n2")));

@@ -12,6 +12,7 @@ import dev.mure.manager.planning.storage.location.ExcludedCopies;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.MoveUsers;
 import dev.mure.manager.planning.storage.location.SplitVolumes;
+import dev.mure.manager.planning.storage.location.Twins;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.storage.location.VolumeSurvey;
@@ -237,7 +238,19 @@ public final class DataCauses {
         return new Cause(ProblemKind.VOLUME_SPLIT, Urgency.URGENCY_NOTE,
                 "volume " + volume + " is not shared: its services use separate copies on " + usersByNode.size()
                         + " nodes",
-                () -> adviseOnSplit(volume, usersByNode));
+                () -> adviseOnTwins(usersByNode).orElseGet(() -> adviseOnSplit(volume, usersByNode)));
+    }
+
+    /** Uniting the copies would leave one of two twins without a task. */
+    private Optional<Advice> adviseOnTwins(Map<String, List<Service>> usersByNode) {
+        List<Service> users = usersByNode.values().stream().flatMap(List::stream).distinct().toList();
+        Twins twins = new Twins(state);
+        return users.stream()
+                .flatMap(first -> users.stream().filter(second -> twins.takeTurns(first, second))
+                        .map(second -> new Advice(first.getName() + " and " + second.getName()
+                                + " may not write one copy: give each its own volume; if they can share the data, set"
+                                + " --share-volumes on both, and ask 'mure explain' again", "")))
+                .findFirst();
     }
 
     private static Cause splitReplicas(String volume) {

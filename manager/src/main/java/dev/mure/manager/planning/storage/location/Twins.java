@@ -55,6 +55,12 @@ public record Twins(ClusterState state) {
                         .toList();
     }
 
+    /** True if the tasks of the services' current revisions could not run together on one copy of their data. */
+    public boolean takeTurns(Service first, Service second) {
+        return state.currentRevision(first).stream().flatMap(revision -> rivals(first, revision)).anyMatch(
+                rival -> rival.service.equals(second) && rival.revision.getNumber() == second.getRevision());
+    }
+
     /** True if a task of the revision may have to wait for a twin on some node. */
     boolean mayBlock(Service service, Revision revision) {
         return rivals(service, revision).findAny().isPresent();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Chooses the slots that a replicated service or job has too many, for the planners and for plans. Unlike in SwarmKit,
@@ -25,6 +26,11 @@ import java.util.Set;
 public record ScaleDown(ClusterState state, Service service) {
 
     private static final int MAX_NAMED_SLOTS = 100;
+
+    /** The best first. */
+    private enum Availability {
+        AVAILABLE, STARTING, UNHEALTHY, WITHOUT_NODE
+    }
 
     private record Ranked(Slot slot, int indexOnNode) {}
 
@@ -61,9 +67,9 @@ public record ScaleDown(ClusterState state, Service service) {
         if (new Members(state, service).exist()) {
             return slots;
         }
-        List<Slot> bySpread = bySpread(slots);
-        Set<Integer> forStage = StageScaling.slotsToKeep(state, service, bySpread);
-        return bySpread.stream().sorted(Comparator.comparing(slot -> !forStage.contains(slot.number()))).toList();
+        List<Slot> ranked = byUseAndSpread(slots);
+        Set<Integer> forStage = StageScaling.slotsToKeep(state, service, ranked);
+        return ranked.stream().sorted(Comparator.comparing(slot -> !forStage.contains(slot.number()))).toList();
     }
 
     /** A job keeps its finished slots, so that their work still counts. */
@@ -76,28 +82,44 @@ public record ScaleDown(ClusterState state, Service service) {
     }
 
     /**
-     * Each node's first replica is kept before any node's second, so that the remaining replicas stay spread. Among
-     * equals, running replicas are kept first, then those with lower slot numbers. Slots that have no node, or that have
-     * two tasks because they are being replaced, are removed first.
+     * Available replicas are kept first, and of these the primaries, the newest first. Among equals, each node's first
+     * replica is kept before any node's second, so that the rest stay spread, and then the lower slot. A slot that has no
+     * node, or has two tasks because it is being replaced, comes last among its equals.
      */
-    private List<Slot> bySpread(List<Slot> slots) {
+    private List<Slot> byUseAndSpread(List<Slot> slots) {
+        Comparator<Slot> byUse = Comparator.comparing(this::availability)
+                .thenComparing(Comparator.comparingLong(this::primarySinceMillis).reversed());
         Map<String, Integer> replicasByNode = new HashMap<>();
         List<Ranked> ranked = new ArrayList<>();
-        slots.stream()
-                .sorted(Comparator.comparing(slot -> !isRunning(slot)))
-                .forEach(slot -> ranked.add(new Ranked(slot, indexOnNode(slot, replicasByNode))));
-        return ranked.stream().sorted(Comparator.comparingInt(Ranked::indexOnNode)).map(Ranked::slot).toList();
+        slots.stream().sorted(byUse).forEach(slot -> ranked.add(new Ranked(slot, indexOnNode(slot, replicasByNode))));
+        return ranked.stream().sorted(Comparator.comparing(Ranked::slot, byUse).thenComparingInt(Ranked::indexOnNode))
+                .map(Ranked::slot).toList();
     }
 
     private int indexOnNode(Slot slot, Map<String, Integer> replicasByNode) {
-        List<Task> holding = slot.tasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).toList();
+        List<Task> holding = holding(slot).toList();
         return holding.size() == 1 && !EffectiveTaskState.isUnassigned(holding.getFirst())
                 ? replicasByNode.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
                 : Integer.MAX_VALUE;
     }
 
-    private boolean isRunning(Slot slot) {
-        return slot.tasks().stream()
-                .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isAvailable(task));
+    private Availability availability(Slot slot) {
+        List<Task> placed = holding(slot).filter(task -> !EffectiveTaskState.isUnassigned(task)).toList();
+        if (placed.isEmpty()) {
+            return Availability.WITHOUT_NODE;
+        }
+        if (placed.stream().anyMatch(TaskStates::isAvailable)) {
+            return Availability.AVAILABLE;
+        }
+        return placed.stream().anyMatch(TaskStates::isKeptUnhealthy) ? Availability.UNHEALTHY : Availability.STARTING;
+    }
+
+    private long primarySinceMillis(Slot slot) {
+        return holding(slot).filter(TaskStates::isPrimary).mapToLong(task -> task.getStatus().getPrimaryClockMillis())
+                .max().orElse(Long.MIN_VALUE);
+    }
+
+    private Stream<Task> holding(Slot slot) {
+        return slot.tasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task));
     }
 }

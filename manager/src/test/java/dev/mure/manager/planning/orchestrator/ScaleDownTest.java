@@ -22,6 +22,7 @@ import dev.mure.v1.UpdateOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -108,6 +109,37 @@ class ScaleDownTest {
         assertThat(finishStops(web.scale(replicas))).isEqualTo(waves);
         assertThat(slots(web)).hasSize(replicas);
         assertThat(new ScaleDown(web.state(), web.service()).plan()).isEmpty();
+    }
+
+    /** Slots 1 to 3 share a node, and 4 and 5 have one each, so the spread alone would remove 3 and 2. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # Kept unhealthy | crashed | primaries, oldest first | replicas | the slots that stay
+            4                | 0       | 0                       | 4        | 1 2 3 5
+            0                | 4       | 0                       | 4        | 1 2 3 5
+            5                | 4       | 0                       | 4        | 1 2 3 4
+            4                | 5       | 0                       | 3        | 1 2 3
+            0                | 0       | 3                       | 3        | 3 4 5
+            0                | 0       | 3                       | 1        | 3
+            0                | 0       | 2 3                     | 1        | 3
+            0                | 0       | 3 2                     | 1        | 2
+            3                | 0       | 3                       | 4        | 1 2 4 5
+            """)
+    void removesUnavailableReplicasFirstAndThePrimaryLast(int unhealthy, int crashed, String primaries, int replicas,
+            String remaining) {
+        Scenario web = grown(Scenario.nodes(1), "none", 0);
+        Stream.of(primaries.split(" ")).map(Integer::valueOf).filter(slot -> slot > 0).forEach(slot -> web
+                .reportContainer(web.newest(slot), container -> container.setPrimary(true)).advance(100));
+        if (unhealthy > 0) {
+            web.reportContainer(web.newest(unhealthy), container -> container.setUnhealthy(true));
+        }
+        if (crashed > 0) {
+            web.observe(crashed, TaskState.TASK_STATE_FAILED);
+        }
+
+        finishStops(web.scale(replicas));
+
+        assertThat(slots(web).stream().map(String::valueOf).collect(Collectors.joining(" "))).isEqualTo(remaining);
     }
 
     @Test

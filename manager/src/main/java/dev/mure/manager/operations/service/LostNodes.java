@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks an update of a global service for devices and a platform that its nodes lack. The tasks on such nodes stop at
- * once and outside the rollout, so nothing would roll back a mistyped device.
+ * Checks an update of a global service for constraints, devices and a platform that exclude its nodes. The tasks on such
+ * nodes stop at once and outside the rollout, so nothing would roll back a mistyped setting.
  */
 final class LostNodes {
 
     private LostNodes() {}
 
     /**
-     * Returns a warning if some nodes lack a new device. The image check warns about nodes of another platform.
+     * Returns a warning if a constraint or a device excludes some nodes. The image check warns about platforms.
      *
      * @throws RejectedException if the service would stop on all of its nodes
      */
@@ -29,15 +29,14 @@ final class LostNodes {
             return List.of();
         }
         TaskSpec after = spec.getTask();
-        List<Node> allowed = state.nodes().stream().filter(Node::hasDescription)
-                .filter(Constraints.of(after.getPlacement())::isMetBy).toList();
-        List<Node> current = allowed.stream().filter(node -> unmetRequirement(before, node).isEmpty()).toList();
-        if (!current.isEmpty() && allowed.stream().allMatch(node -> unmetRequirement(after, node).isPresent())) {
+        List<Node> nodes = state.nodes().stream().filter(Node::hasDescription).toList();
+        List<Node> current = nodes.stream().filter(node -> unmetRequirement(before, node).isEmpty()).toList();
+        if (!current.isEmpty() && nodes.stream().allMatch(node -> unmetRequirement(after, node).isPresent())) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + spec.getName()
                     + " would stop on all nodes (" + describe(after, current.getFirst())
-                    + "); nothing was changed: correct the setting, or first add a node that can run it");
+                    + "); nothing was changed: correct the setting, or first add or label a node that can run it");
         }
-        List<Node> lost = current.stream().filter(RequiredDevices.of(after)::isKnownToBeUnmetBy).toList();
+        List<Node> lost = current.stream().filter(node -> unmetSetting(after, node).isPresent()).toList();
         return lost.isEmpty()
                 ? List.of()
                 : List.of("the service stops running on " + lost.size() + " of " + current.size() + " nodes ("
@@ -45,10 +44,13 @@ final class LostNodes {
     }
 
     private static Optional<String> unmetRequirement(TaskSpec task, Node node) {
+        return unmetSetting(task, node).or(() -> Platforms.of(task, List.of()).firstUnmetBy(node));
+    }
+
+    private static Optional<String> unmetSetting(TaskSpec task, Node node) {
         RequiredDevices devices = RequiredDevices.of(task);
-        return devices.isKnownToBeUnmetBy(node)
-                ? devices.firstUnmetBy(node)
-                : Platforms.of(task, List.of()).firstUnmetBy(node);
+        return Constraints.of(task.getPlacement()).firstUnmetBy(node).map(constraint -> "does not meet " + constraint)
+                .or(() -> devices.isKnownToBeUnmetBy(node) ? devices.firstUnmetBy(node) : Optional.empty());
     }
 
     private static String describe(TaskSpec task, Node node) {

@@ -167,6 +167,32 @@ class StackHostAccessTest {
     }
 
     @Test
+    void rejectsAConstraintThatWouldStopAGlobalServiceOnAllNodes() throws RejectedException {
+        deployGlobalService();
+
+        assertThatThrownBy(() -> shop.service("web", "web:1", globalOn("node.labels.typo==x")).deploy())
+                .hasMessageContaining("would stop on all nodes (n1: does not meet node.labels.typo==x)");
+        assertThat(shop.advance(30).runningImages()).isEqualTo("web=web:1,web:1");
+    }
+
+    @Test
+    void aGlobalServiceMayChangeNodesAndWaitForItsFirst() throws RejectedException {
+        shop.service("web", "web:1", globalOn("node.labels.later==x")).deploy();
+        shop.advance(30).service("web", "web:1", globalOn("node.labels.later==y")).deploy();
+        shop.advance(30).service("web", "web:1", globalOn("node.id==n1")).deploy();
+
+        assertThat(shop.advance(30).service("web", "web:1", globalOn("node.id==n2")).deploy().getWarningsList())
+                .singleElement().asString()
+                .endsWith("the service stops running on 1 of 1 nodes (n1: does not meet node.id==n2)");
+        assertThat(shop.advance(30).runningImages()).isEqualTo("web=web:1");
+    }
+
+    private static UnaryOperator<ServiceSpec.Builder> globalOn(String constraint) {
+        return spec -> MountClassesTest.with(spec,
+                "global {} task { placement { constraints: '" + constraint + "' } }");
+    }
+
+    @Test
     void warnsIfADeviceStopsAGlobalServiceOnSomeNodes() throws RejectedException {
         deployGlobalService();
 

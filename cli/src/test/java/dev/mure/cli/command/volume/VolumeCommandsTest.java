@@ -6,6 +6,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.NamedObject;
@@ -112,9 +113,11 @@ class VolumeCommandsTest {
 
     @Test
     void releasesADirectoryForOneService() throws IOException {
-        manager.respond("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
+        manager.respond("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance())
+                .respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
 
-        CliRun.of(manager, "volume", "release", "--service", "dump", "/srv/db");
+        assertThat(CliRun.of(manager, "volume", "release", "--service", "dump", "/srv/db"))
+                .isEqualTo(new CliRun(ExitCode.OK, "/srv/db\n", ""));
 
         assertThat(ReleaseVolumeRequest.parseFrom(manager.bodies("ReleaseVolume").getFirst()))
                 .returns("dump", ReleaseVolumeRequest::getService).returns("/srv/db", ReleaseVolumeRequest::getName);

@@ -16,11 +16,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests the {@code mure} script of a source tree: it runs from any directory, and rebuilds only when sources have
  * changed.
  */
+@Isolated("another thread's new process could keep a new script open for writing, so that it cannot run")
 class SourceTreeTest {
 
     private static final Instant PAST = Instant.parse("2020-01-01T00:00:00Z");

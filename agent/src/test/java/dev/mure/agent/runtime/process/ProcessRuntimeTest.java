@@ -46,11 +46,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 @Tag("runtimes")
+@Isolated("another thread's new process could keep a new script open for writing, so that it cannot run")
 class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @TempDir

@@ -7,8 +7,10 @@ import dev.mure.node.CommandResult;
 import java.nio.file.Files;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests completion in a real bash. */
+@Isolated("another thread's new process could keep a new script open for writing, so that it cannot run")
 class BashCompletionTest extends TestWithManager {
 
     @Test

@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests tab completion in a real zsh. */
 @EnabledIf("hasZsh")
+@Isolated("another thread's new process could keep a new script open for writing, so that it cannot run")
 class ZshScriptTest extends TestWithManager {
 
     /** Stands in for the command, and has a name only for the words that the test has typed. */

@@ -51,10 +51,12 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the commands against a stub manager, and a {@code docker} script that records its calls. */
+@Isolated("another thread's new process could keep a new script open for writing, so that it cannot run")
 class ImageCommandsTest extends TestWithManager {
     private static final String APP = "a".repeat(2 * ImageLimits.CHUNK_BYTES);
     private static final String CONFIG = config("linux/amd64", "base", APP);

@@ -55,7 +55,7 @@ public final class SavedLogs implements AutoCloseable {
     private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(2);
     /** Bounds how long other programs may fill the disk before logs give way. */
     private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(30);
-    private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]+");
+    static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]+");
     /** An empty file, whose modification time is that of the newest output that the service has lost here. */
     private static final String GAP_SUFFIX = "-gap";
     private static final String TEMPORARY_FILE = "incomplete";
@@ -71,6 +71,7 @@ public final class SavedLogs implements AutoCloseable {
 
     private final Path directory;
     private final TaskAccess access;
+    private final HookLogs hookLogs;
     private final InstantSource clock;
     private final Duration pruneInterval;
     private final Map<String, SavedLogFile> filesByTask = new ConcurrentHashMap<>();
@@ -107,6 +108,7 @@ public final class SavedLogs implements AutoCloseable {
     private SavedLogs(Path directory, TaskAccess access, InstantSource clock, Duration pruneInterval) {
         this.directory = directory;
         this.access = access;
+        hookLogs = new HookLogs(directory.resolveSibling("hook-logs"), access);
         this.clock = clock;
         this.pruneInterval = pruneInterval;
     }
@@ -153,8 +155,17 @@ public final class SavedLogs implements AutoCloseable {
     }
 
     private void createDirectory() throws IOException {
+        createPrivateDirectory(directory);
+    }
+
+    static void createPrivateDirectory(Path directory) throws IOException {
         Files.createDirectories(directory,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Returns the output of hooks, which is a part of the logs that are saved. */
+    public HookLogs hookLogs() {
+        return hookLogs;
     }
 
     public void setLimits(LogLimits latest) {
@@ -262,7 +273,7 @@ public final class SavedLogs implements AutoCloseable {
         try {
             return TimedCall.run("log of " + container.taskId(), SAVE_TIMEOUT, () -> {
                 try {
-                    access.readLog(container, LogPart.newBuilder().setSearch(true).build(), sink);
+                    hookLogs.readLog(container, LogPart.newBuilder().setSearch(true).build(), sink);
                     return true;
                 } catch (IOException e) {
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
@@ -398,6 +409,7 @@ public final class SavedLogs implements AutoCloseable {
             serviceIds.forEach(this::deleteService);
             updateServiceIds();
             delete(directory);
+            hookLogs.retainOnly(Set.of());
         } finally {
             diskLock.unlock();
         }

@@ -32,6 +32,12 @@ public interface TaskAccess {
     void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException;
 
+    /**
+     * Ensures that the task's output so far has its timestamps, so that it sorts before what happens next. An engine
+     * stamps each line as it is written.
+     */
+    default void stampLog(ContainerRef container) throws ContainerRuntimeException, IOException {}
+
     /** Returns the header for a container's log, from what the container itself records; empty if that is too little. */
     Optional<SavedLog> identifyLog(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 

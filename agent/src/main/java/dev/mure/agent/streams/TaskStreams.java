@@ -219,10 +219,13 @@ public final class TaskStreams implements AutoCloseable {
 
     private void readLog(ContainerRef container, LogPart part, TaskAccess.LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException {
+        LogSearch.Source source = savedLogs.isPresent()
+                ? (wanted, lines) -> savedLogs.get().hookLogs().readLog(container, wanted, lines)
+                : (wanted, lines) -> runtime.access().readLog(container, wanted, lines);
         if (part.getSearch()) {
-            LogSearch.ofContainer((whole, search) -> runtime.access().readLog(container, whole, search), part, sink);
+            LogSearch.ofContainer(source, part, sink);
         } else {
-            runtime.access().readLog(container, part, sink);
+            source.read(part, sink);
         }
     }
 

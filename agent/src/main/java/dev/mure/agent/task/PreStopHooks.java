@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.logs.HookLogs;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -32,18 +33,23 @@ final class PreStopHooks {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     /** The time by which the end of a hook may precede the exit of the container that has caused it. */
     private static final Duration EXIT_DELAY = Duration.ofSeconds(2);
+    /** The time by which a hook's last output may follow its death. Short, because the task's stop waits for it. */
+    private static final Duration OUTPUT_DELAY = Duration.ofMillis(500);
     private static final int SIGKILL_EXIT_CODE = 128 + 9;
 
     private final TaskController task;
     private final ContainerRuntime runtime;
     private final StopRecords records;
+    private final Optional<HookLogs> hookLogs;
     private final Supplier<Duration> gracePeriod;
     private final BackgroundCalls calls;
 
-    PreStopHooks(TaskController task, ContainerRuntime runtime, StopRecords records, Supplier<Duration> gracePeriod) {
+    PreStopHooks(TaskController task, ContainerRuntime runtime, StopRecords records, Optional<HookLogs> hookLogs,
+            Supplier<Duration> gracePeriod) {
         this.task = task;
         this.runtime = runtime;
         this.records = records;
+        this.hookLogs = hookLogs;
         this.gracePeriod = gracePeriod;
         calls = new BackgroundCalls(task);
     }
@@ -75,7 +81,7 @@ final class PreStopHooks {
             Optional<HookCommand> command = calls.callWhile(() -> mayContinue(previous), () -> HookCommand
                     .prepare(runtime.access(), container, hook, CommandProcesses.ofHook(task.taskId(), number)));
             return command.isPresent()
-                    ? runPrepared(command.get(), previous.withNextBegun())
+                    ? runPrepared(container, command.get(), previous.withNextBegun())
                     : fail(previous, number, timedOut(""));
         } catch (ContainerRuntimeException e) {
             if (e.kind() == ContainerRuntimeException.Kind.UNREACHABLE) {
@@ -91,14 +97,16 @@ final class PreStopHooks {
         }
     }
 
-    private HookRecord runPrepared(HookCommand command, HookRecord begun)
+    private HookRecord runPrepared(ContainerRef container, HookCommand command, HookRecord begun)
             throws ContainerRuntimeException, InterruptedException {
         records.put(task.taskId(), begun);
+        Optional<HookLogs.Writer> output = hookLogs.map(logs -> logs.newWriter(container));
         // If this thread is interrupted, the agent is stopping, and the hook must go on.
-        Future<Integer> run = calls.start(command::run);
+        Future<Integer> run = calls.start(() -> command.run(output));
         if (!await(run::isDone, begun)) {
             String lastLine = command.lastLine(); // A shell may print that its child was killed.
             kill(begun);
+            awaitLastOutput(run);
             boolean _ = run.cancel(true);
             return fail(begun, begun.number(), timedOut(lastLine));
         }
@@ -110,6 +118,13 @@ final class PreStopHooks {
             awaitExit(begun);
         }
         return fail(begun, begun.number(), FailedCheck.exited(exitCode, command.lastLine()));
+    }
+
+    private void awaitLastOutput(Future<Integer> run) throws InterruptedException {
+        Deadline deadline = Deadline.after(OUTPUT_DELAY);
+        while (!run.isDone() && !deadline.isExpired()) {
+            boolean _ = task.awaitEvent(deadline.remaining());
+        }
     }
 
     /** Waits for a hook whose output and exit code were lost with an agent, or with the connection to the engine. */

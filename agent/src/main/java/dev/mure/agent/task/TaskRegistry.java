@@ -112,6 +112,7 @@ public final class TaskRegistry implements AutoCloseable {
                     taskId -> supervise(taskId, found.state(), Optional.of(found)));
         }
         stops.retainOnly(tasks.keySet());
+        savedLogs.ifPresent(logs -> logs.hookLogs().retainOnly(tasks.keySet()));
         adopted = true;
         if (!inventory.isEmpty()) {
             log.info("Adopted {} containers", inventory.size());

@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.logs.HookLogs;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -45,14 +46,14 @@ final class TaskStopper {
     private Optional<ContainerRuntimeException.Kind> sendFailure = Optional.empty();
 
     TaskStopper(TaskController task, ContainerRuntime runtime, NetworkAccess networks, StopRecords records,
-            Duration defaultGrace) {
+            Optional<HookLogs> hookLogs, Duration defaultGrace) {
         this.task = task;
         this.runtime = runtime;
         this.networks = networks;
         this.records = records;
         this.defaultGrace = defaultGrace;
         calls = new BackgroundCalls(task);
-        hooks = new PreStopHooks(task, runtime, records, this::gracePeriod);
+        hooks = new PreStopHooks(task, runtime, records, hookLogs, this::gracePeriod);
     }
 
     /** Returns once the container's exit is observed, or its state has to be queried. */

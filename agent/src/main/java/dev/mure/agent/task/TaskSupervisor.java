@@ -84,7 +84,8 @@ final class TaskSupervisor implements Runnable {
         this.settings = settings;
         this.onEnd = onEnd;
         this.savedLogs = savedLogs;
-        stopper = new TaskStopper(task, runtime, networks, stops, settings.defaultGrace());
+        stopper = new TaskStopper(task, runtime, networks, stops, savedLogs.map(SavedLogs::hookLogs),
+                settings.defaultGrace());
         backoff = Backoff.none(settings);
     }
 
@@ -110,6 +111,8 @@ final class TaskSupervisor implements Runnable {
         if (task.isDone()) {
             stopper.forget();
             onEnd.accept(task);
+            // Last, because the disk may hang.
+            savedLogs.ifPresent(logs -> logs.hookLogs().delete(task.taskId()));
         } else if (action == Action.WAIT) {
             backoff = Backoff.none(settings);
             awaitEventOrSaveLog();

@@ -67,6 +67,11 @@ record ProcessTaskAccess(ProcessRuntime runtime, ProcessLauncher launcher) imple
         send(cursor.flush(), sink);
     }
 
+    @Override
+    public void stampLog(ContainerRef container) throws ContainerRuntimeException, IOException {
+        runtime.log(container).poll();
+    }
+
     private static void send(List<LogLine> lines, LogSink sink) throws IOException, InterruptedException {
         if (!lines.isEmpty()) {
             sink.accept(LogLines.newBuilder().addAllLines(lines).build());

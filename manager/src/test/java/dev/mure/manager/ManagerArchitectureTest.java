@@ -16,12 +16,13 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.NameSuggestion;
-import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.StartPermit;
+import dev.mure.manager.planning.StopPermit;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.SetDesiredState;
-import dev.mure.v1.TaskState;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.stream.Stream;
@@ -66,18 +67,16 @@ class ManagerArchitectureTest {
         // FailurePlanner builds only the record of a task that has ended.
         assertThat(usersOf(DesiredState.Builder.class, "setState", "planning", "operations"))
                 .containsOnly("NewTask", "FailurePlanner");
-        // Some requests build their own mutations, to remove tasks.
-        assertThat(usersOf(SetDesiredState.Builder.class, "setState", "planning", "operations"))
-                .filteredOn(usersOf(TaskState.class, "TASK_STATE_RUNNING").toList()::contains)
-                .containsOnly("Plan$Builder");
     }
 
+    /** {@code Plan.Builder} refuses to cancel a task that may be running, and stops one only with a permit. */
     @Test
-    void updatesStopOldTasksOnlyThroughTheStopGate() {
-        assertThat(usersOf(TaskState.class, "TASK_STATE_SHUTDOWN", "planning.rollout")).containsOnly("StopGate");
-        // These cancel only new tasks, and tasks that were prepared needlessly.
-        assertThat(usersOf(Plan.Builder.class, "cancel", "planning.rollout"))
-                .containsOnly("SlotSwaps", "SlotFallback", "SlotOutcomes", "RolloutPlanner");
+    void tasksStopOnlyThroughTheStopGate() {
+        assertThat(usersOf(StopPermit.class, JavaConstructor.CONSTRUCTOR_NAME)).containsOnly("StopGate");
+        assertThat(usersOf(SetDesiredState.class, "newBuilder")).containsOnly("Plan$Builder", "StopPermit");
+        assertThat(usersOf(Mutation.Builder.class, "getSetDesiredStateBuilder")).isEmpty();
+        // The rollout's own rules come first.
+        assertThat(usersOf(StopGate.class, "stop", "planning.rollout")).containsOnly("SwapGate");
     }
 
     /** Names the classes that call, reference or read a member, in the given packages or else anywhere. */

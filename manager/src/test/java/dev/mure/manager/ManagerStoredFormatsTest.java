@@ -59,6 +59,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.PathCopy;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.SlotProgress;
@@ -119,6 +120,7 @@ class ManagerStoredFormatsTest {
             entry("problem", TrackedProblem.parser()),
             entry("record", SnapshotRecord.parser()),
             entry("revision", Revision.parser()),
+            entry("rollout", Rollout.parser()),
             entry("routes", SettledRoutes.parser()),
             entry("service", Service.parser()),
             entry("slot", SlotProgress.parser()),

@@ -9,6 +9,7 @@ import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.OutputSanitizer;
 import dev.mure.agent.task.HookRecord.Phase;
 import dev.mure.node.Deadline;
+import dev.mure.node.HookOutcomes;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.FailedHook;
 import dev.mure.v1.LifecycleHook;
@@ -135,7 +136,7 @@ final class PreStopHooks {
             kill(begun);
             return fail(begun, begun.number(), timedOut(""));
         }
-        report(begun.number(), new FailedCheck("result unknown", "the agent was restarted, or lost the engine"));
+        report(begun.number(), new FailedCheck(HookOutcomes.UNKNOWN, "the agent was restarted, or lost the engine"));
         // If it has ended at an unknown time, the agent's absence must not cost the next hooks their turn.
         return begun.endedAfter(stillRan ? begun.used() : begun.usedBefore());
     }

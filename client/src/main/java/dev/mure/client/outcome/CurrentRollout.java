@@ -32,10 +32,11 @@ public final class CurrentRollout {
                 || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
     }
 
-    /** True if the pause was requested, either explicitly or by the update policy. */
+    /** True if the pause asks a user to decide, and does not blame the release. */
     public static boolean isIntentional(PauseCause cause) {
         return switch (cause) {
-            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE, PAUSE_CAUSE_STEP -> true;
+            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE, PAUSE_CAUSE_STEP, PAUSE_CAUSE_HOOK_FAILED,
+                    PAUSE_CAUSE_NO_PRIMARY, PAUSE_CAUSE_NODE_LOST -> true;
             case PAUSE_CAUSE_UNSPECIFIED, PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS, UNRECOGNIZED -> false;
         };
     }

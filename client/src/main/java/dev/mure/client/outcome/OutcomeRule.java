@@ -167,12 +167,15 @@ public final class OutcomeRule {
     }
 
     /**
-     * Checks a completed rollout, whose failure action or ratio may have let slots fail. A task then counts only after
+     * Checks a completed rollout, whose failure action or ratio may have let slots fail, and which may have passed slots. A task then counts only after
      * the monitor period, because one in a crash loop runs now and then.
      */
     private UpdateOutcome.Builder evaluateToleratedFailures(String event) {
+        String passed = progress.getRollout().getPassedSlots();
         if (progress.getRollout().getFailed() == 0) {
-            return outcome(Result.SUCCEEDED, rollout.getMessage());
+            return passed.isEmpty()
+                    ? outcome(Result.SUCCEEDED, rollout.getMessage())
+                    : outcome(Result.SUCCEEDED, event + ", but " + passed).setDegraded(true);
         }
         long monitor = millis(rollout.getPolicy().getMonitor(), DEFAULT_MONITOR_MILLIS);
         int unproven = 0;
@@ -191,7 +194,7 @@ public final class OutcomeRule {
         // With start-first, the old tasks of failed slots keep running.
         if (proven > 0 || service.getRunningTasks() > unproven) {
             return outcome(Result.SUCCEEDED, event + ", but " + (slots - proven) + " out of " + slots
-                    + " new tasks are not stable").setDegraded(true);
+                    + " new tasks are not stable" + (passed.isEmpty() ? "" : ", and " + passed)).setDegraded(true);
         }
         return unproven > 0 ? pendingUntil(nextProof) : outcome(Result.NOT_SERVING, event + ", but no task runs");
     }

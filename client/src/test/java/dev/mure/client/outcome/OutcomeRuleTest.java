@@ -51,6 +51,18 @@ class OutcomeRuleTest {
     }
 
     @Test
+    void anUpdateThatHasPassedASlotSucceedsAndNamesIt() {
+        ServiceProgress.Builder progress = service("99");
+        progress.getRolloutBuilder().setPassedSlots("no node has room for web.3");
+        progress.getServiceBuilder().getRolloutBuilder().setToRevision(2)
+                .setState(RolloutState.ROLLOUT_STATE_COMPLETED);
+
+        assertThat(OutcomeRule.decide(UpdateGoals.update(2), progress.build(), NOW))
+                .extracting(UpdateOutcome::getResult, UpdateOutcome::getDegraded, UpdateOutcome::getReason)
+                .containsExactly(Result.SUCCEEDED, true, "service updated, but no node has room for web.3");
+    }
+
+    @Test
     void aTaskThatFailsAfterAnEarlyPassIsNotStable() {
         ServiceProgress.Builder progress = service("99");
         UpdateOutcome first = OutcomeRule.decide(UpdateGoals.stable(), progress.build(), NOW - 5000);

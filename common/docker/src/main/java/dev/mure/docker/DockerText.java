@@ -8,11 +8,13 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
 
 /** Formats schema values for users the way Docker does: lower-case enum names, ids, images and timestamps. */
 public final class DockerText {
@@ -114,8 +116,18 @@ public final class DockerText {
             case PAUSE_CAUSE_CANARY -> "canary";
             case PAUSE_CAUSE_STAGE -> "stage";
             case PAUSE_CAUSE_STEP -> "step";
+            case PAUSE_CAUSE_HOOK_FAILED -> "failed hook";
+            case PAUSE_CAUSE_NO_PRIMARY -> "no primary";
+            case PAUSE_CAUSE_NODE_LOST -> "lost node";
             case UNRECOGNIZED -> "unknown";
         };
+    }
+
+    /** Returns, for example, {@code scale-down}; empty if the cause is not known. */
+    public static String of(StopCause cause) {
+        return cause == StopCause.STOP_CAUSE_UNSPECIFIED || cause == StopCause.UNRECOGNIZED
+                ? ""
+                : cause.name().substring("STOP_CAUSE_".length()).toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Capitalizes the first letter, as in tables. */

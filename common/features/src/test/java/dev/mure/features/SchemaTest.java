@@ -20,6 +20,7 @@ import dev.mure.v1.ErrorReason;
 import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NewValue;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.PeerOuterClass;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.SnapshotHeader;
@@ -46,8 +47,9 @@ class SchemaTest {
     /** The {@code since_level} of a field that the previous release can ignore. */
     private static final int IGNORABLE = 1;
 
-    /** The enums whose unknown values every release ignores. */
-    private static final Set<EnumDescriptor> OPEN_ENUMS = Set.of(ErrorReason.Code.getDescriptor());
+    /** The enums whose unknown values every release tolerates. */
+    private static final Set<EnumDescriptor> OPEN_ENUMS =
+            Set.of(ErrorReason.Code.getDescriptor(), PauseCause.getDescriptor());
 
     private final ReleasedSchema released =
             new ReleasedSchema(loadDescriptors("level-" + FeatureLevel.MINIMUM + ".protoset"));

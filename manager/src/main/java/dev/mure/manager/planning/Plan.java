@@ -1,6 +1,6 @@
 package dev.mure.manager.planning;
 
-import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AssignTask;
 import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ExplainPending;
@@ -64,31 +64,27 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups, SortedSet<String> 
             add(Mutation.newBuilder().setSetDesiredState(change));
         }
 
-        public void setDesiredState(Task task, TaskState state) {
-            if (state == TaskState.TASK_STATE_RUNNING) {
-                throw new IllegalArgumentException("task " + task.getId() + " must be started through the start gate");
-            }
-            add(Mutation.newBuilder()
-                    .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
+        public void stop(StopPermit permit) {
+            mutations.add(permit.toMutation());
         }
 
         /**
-         * Cancels a task that is no longer needed. A task that was only prepared is removed, so that it does not appear
-         * in the slot's history.
+         * Cancels a task that cannot be running. A task that was only prepared is removed, so that it does not appear in
+         * the slot's history.
          */
         public void cancel(Task task) {
-            setDesiredState(task, task.getDesired().getState() == TaskState.TASK_STATE_READY
+            cancel(task, task.getDesired().getState() == TaskState.TASK_STATE_READY
                     ? TaskState.TASK_STATE_REMOVE
                     : TaskState.TASK_STATE_SHUTDOWN);
         }
 
-        /** Removes a slot by setting the desired state of all its tasks to REMOVE. */
-        public void remove(Slot slot) {
-            for (Task task : slot.tasks()) {
-                if (task.getDesired().getState() != TaskState.TASK_STATE_REMOVE) {
-                    setDesiredState(task, TaskState.TASK_STATE_REMOVE);
-                }
+        /** @param state SHUTDOWN or REMOVE */
+        public void cancel(Task task, TaskState state) {
+            if (TaskStates.mayRun(task) || !TaskStates.isTerminal(state)) {
+                throw new IllegalArgumentException("task " + task.getId() + " needs a permit to become " + state);
             }
+            add(Mutation.newBuilder()
+                    .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
         }
 
         public void assign(Task task, String nodeId, List<NetworkAddress> addresses, List<GenericResource> resources) {

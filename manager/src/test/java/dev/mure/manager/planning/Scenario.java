@@ -6,11 +6,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.storage.location.NodeRemoval;
 import dev.mure.manager.replication.leader.TermStart;
+import dev.mure.manager.state.events.PlannedStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
@@ -55,6 +58,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -217,6 +221,15 @@ public final class Scenario {
     /** Creates a revision by modifying the current task spec. */
     public Scenario update(UnaryOperator<TaskSpec.Builder> change) {
         return commit(web.update(change));
+    }
+
+    /** Creates a revision with this image and these constraints. */
+    public Scenario constrain(String image, String... constraints) {
+        return update(spec -> {
+            spec.getContainerBuilder().setImage(image);
+            spec.getPlacementBuilder().clearConstraints().addAllConstraints(List.of(constraints));
+            return spec;
+        });
     }
 
     /** Creates a new version of the secret {@code db} and updates the service to use it. */
@@ -581,6 +594,22 @@ public final class Scenario {
     /** Counts the tasks that are observed to run the image. */
     public long countRunning(String image) {
         return web.countRunning(image);
+    }
+
+    /** Formats the planned stops so far, as {@code node cause}. */
+    public List<String> stops() {
+        return events().stream().filter(event -> event.getAction().equals(PlannedStops.EVENT_ACTION))
+                .map(event -> event.getAttributesList().stream()
+                        .collect(Collectors.toMap(Label::getKey, Label::getValue)))
+                .map(values -> values.get("task.node") + ' ' + values.get("cause")
+                        + (values.containsKey("omitted") ? " +" + values.get("omitted") : ""))
+                .toList();
+    }
+
+    /** Formats what {@code mure explain web} reports, as {@code cause: command}. */
+    public List<String> problems() {
+        return new Explanations(state(), now(), ManagerObservations.HEALTHY).of(service()).stream()
+                .map(problem -> problem.getCause() + ": " + problem.getCommand()).toList();
     }
 
     /** Returns all transactions so far. */

@@ -37,7 +37,7 @@ public final class EventsCommand implements Command {
                         + " An update names the settings that it changed, and the revision."
                         + " Failed tasks raise 'task-failed' events, at most one a minute per service."
                         + " Tasks that are killed after their stop grace period raise 'task-killed' events,"
-                        + " and failed pre_stop hooks 'hook-failed' events.")
+                        + " and failed pre_stop hooks 'hook-failed' events. A 'task-stop' event gives the cause of a planned stop, in a rollout for its first 20 slots.")
                 .value("--since", "TIME",
                         "Show events since this time: 2026-01-02T13:23:37Z, yesterday, seconds since 1970, or how long"
                                 + " ago, such as 42m or 2d. Default: now.")

@@ -105,6 +105,11 @@ public final class StackFollower {
                     invocation.warn(takeNewWarnings(stack));
                     if (exitCode.equals(ExitCode.OK)) {
                         invocation.warn(LostTimeText.of(stack).stream().toList());
+                        invocation.warn(
+                                stack.getServicesList().stream().filter(service -> !service.getPassedSlots().isEmpty())
+                                        .map(service -> service.getPassedSlots() + ": see 'mure explain "
+                                                + service.getName() + "'")
+                                        .toList());
                     }
                     return exitCode;
                 });

@@ -98,6 +98,8 @@ public final class TaskList {
                 new Listing.Column("CurrentState", "CURRENT STATE"),
                 new Listing.Column("Error", "ERROR"), new Listing.Column("Ports", "PORTS"),
                 new Listing.Column("Release", "RELEASE", needsReleases(tasks)),
+                new Listing.Column("StopCause", "STOP CAUSE",
+                        tasks.stream().anyMatch(view -> !stopCause(view.getTask()).isEmpty())),
                 new Listing.Column("ShortDigest", "DIGEST", false), new Listing.Column("Commit", "COMMIT", false),
                 new Listing.Column("Message", "MESSAGE", false)));
         String previous = "";
@@ -115,11 +117,16 @@ public final class TaskList {
                     ReleaseText.format(noTrunc
                             ? release
                             : release.toBuilder().setMessage(truncate(release.getMessage())).build()),
-                    ReleaseText.shortDigest(release.getDigest()), ReleaseText.shortCommit(release.getCommit()),
+                    stopCause(task), ReleaseText.shortDigest(release.getDigest()),
+                    ReleaseText.shortCommit(release.getCommit()),
                     release.getMessage());
             previous = name;
         }
         FormatFlags.print(listing, invocation);
+    }
+
+    private static String stopCause(Task task) {
+        return DockerText.of(task.getDesired().getStopCause());
     }
 
     /** The table has only Docker's columns while those tell the releases apart. */

@@ -23,7 +23,8 @@ final class VolumeMoveCommand implements Command {
                 "",
                 "The data is copied while the tasks run. They stop only for the last changes, and then start on NODE."
                         + " Their other volumes move too. The old copy stays until 'mure volume rm --outdated'.",
-                "", "The tasks stop regardless of --max-unavailable.",
+                "",
+                "The tasks stop together. With --max-unavailable, they wait while their service's other tasks use up that limit.",
                 "", "Ctrl-C ends only this command; repeat it to follow the move again.")
                 .value("--from", "NODE", "The node whose data moves, if several nodes have the volume.")
                 .plan("Dry run: check the space and estimate the downtime. Exits with 1 if the move is impossible.")

@@ -121,7 +121,7 @@ class ServiceTasksTest extends TestWithManager {
                 .startsWith("{\"Commit\":\"\",\"CurrentState\":\"Running 10 seconds ago\","
                         + "\"DesiredState\":\"Running\",\"Error\":\"\",\"ID\":\"ubnmmxaog4p8\","
                         + "\"Image\":\"redis:3.0.7\",\"Message\":\"\",\"Name\":\"redis.1\","
-                        + "\"Node\":\"h1\",\"Ports\":\"\",\"Release\":\"\",\"ShortDigest\":\"\"}\n");
+                        + "\"Node\":\"h1\",\"Ports\":\"\",\"Release\":\"\",\"ShortDigest\":\"\",\"StopCause\":\"\"}\n");
         assertThat(mure("service", "ps", "-q", "redis").out()).startsWith("ubnmmxaog4p8\n334pu0puem00\n");
         assertThat(mure("service", "ps", "-q", "--no-trunc", "redis").out()).startsWith("ubnmmxaog4p8aaaaaaaaaaaaa\n");
     }

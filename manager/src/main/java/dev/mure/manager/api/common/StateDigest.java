@@ -64,10 +64,10 @@ public final class StateDigest {
 
     private static Task normalize(Task task) {
         Task.Builder normalized = task.toBuilder();
-        // Older releases do not record this time.
-        normalized.getDesiredBuilder().clearClockMillis();
+        // Older releases do not record this time, or the cause.
+        normalized.getDesiredBuilder().clearClockMillis().clearStopCause();
         if (task.hasLeaving()) {
-            normalized.getLeavingBuilder().getOrderBuilder().clearClockMillis();
+            normalized.getLeavingBuilder().getOrderBuilder().clearClockMillis().clearStopCause();
         }
         return normalized.build();
     }

@@ -2,6 +2,7 @@ package dev.mure.manager.api.docker;
 
 import dev.mure.docker.EventDocument;
 import dev.mure.manager.state.events.HookFailures;
+import dev.mure.manager.state.events.PlannedStops;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.events.TaskKills;
 import dev.mure.node.template.JsonTreeWriter;
@@ -23,7 +24,8 @@ import java.util.stream.Stream;
 final class EventEndpoints {
 
     private static final Set<String> TASK_ACTIONS =
-            Set.of(TaskFailures.EVENT_ACTION, TaskKills.EVENT_ACTION, HookFailures.EVENT_ACTION);
+            Set.of(TaskFailures.EVENT_ACTION, PlannedStops.EVENT_ACTION, TaskKills.EVENT_ACTION,
+                    HookFailures.EVENT_ACTION);
 
     private static final String[] FILTERS =
             Stream.concat(EventDocument.FILTERS.stream(), EventDocument.ENGINE_FILTERS.stream())

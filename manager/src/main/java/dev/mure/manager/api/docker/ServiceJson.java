@@ -68,6 +68,12 @@ final class ServiceJson {
         if (updated && state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED) {
             return Optional.of(withState(rollout, RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"));
         }
+        // After a completed rollback, Docker's CLI waits without end until all replicas run.
+        if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && rollout.getPassedSlotsCount() > 0
+                && service.getRunningTasks() < service.getDesiredTasks()) {
+            return Optional.of(withState(rollout, RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED,
+                    "rollback completed, but no node has room for slot " + rollout.getPassedSlots(0)));
+        }
         return Optional.of(rollout);
     }
 

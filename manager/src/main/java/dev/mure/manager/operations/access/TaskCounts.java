@@ -1,6 +1,6 @@
 package dev.mure.manager.operations.access;
 
-import dev.mure.manager.planning.rollout.DisruptionBudget;
+import dev.mure.manager.planning.stop.DisruptionBudget;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;

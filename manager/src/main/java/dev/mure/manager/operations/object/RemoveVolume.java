@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.storage.backups.BackupRecords;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.VolumeDeletions;
@@ -19,7 +20,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RemoveVolumeResponse;
 import dev.mure.v1.Service;
-import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeHolder;
@@ -107,9 +108,6 @@ public record RemoveVolume(String name, boolean outdatedOnly) implements Decisio
     }
 
     private static Mutation remove(Task task) {
-        return Mutation.newBuilder()
-                .setSetDesiredState(
-                        SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_REMOVE))
-                .build();
+        return StopGate.atOnce(StopCause.STOP_CAUSE_REMOVAL, task, TaskState.TASK_STATE_REMOVE).toMutation();
     }
 }

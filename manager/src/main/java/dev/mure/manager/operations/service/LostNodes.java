@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks an update of a global service for constraints, devices and a platform that exclude its nodes. The tasks on such
- * nodes stop at once and outside the rollout, so nothing would roll back a mistyped setting.
+ * Checks an update of a global service for constraints, devices and a platform that exclude its nodes. A missing
+ * task fails no check, so nothing would roll back a mistyped setting.
  */
 final class LostNodes {
 

@@ -4,6 +4,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.domain.ProtectionWarnings;
 import dev.mure.manager.planning.service.KeptLogs;
 import dev.mure.manager.planning.service.ServiceLogins;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -11,7 +12,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RemoveServiceResponse;
 import dev.mure.v1.Service;
-import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
@@ -57,9 +58,6 @@ public record RemoveService(String reference, boolean keepsLogs) implements Deci
     }
 
     private static Mutation remove(Task task) {
-        return Mutation.newBuilder()
-                .setSetDesiredState(
-                        SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_REMOVE))
-                .build();
+        return StopGate.atOnce(StopCause.STOP_CAUSE_REMOVAL, task, TaskState.TASK_STATE_REMOVE).toMutation();
     }
 }

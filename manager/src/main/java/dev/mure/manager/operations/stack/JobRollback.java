@@ -9,6 +9,7 @@ import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.Rotations;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
@@ -21,9 +22,9 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
-import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
@@ -89,9 +90,7 @@ record JobRollback(TransactionBuilder transaction) {
                     TaskStates.isDesired(task) && !TaskStates.isTerminal(task)
                             && !JobRuns.isStarted(transaction.state(), task);
             if ((pending || !attempted) && TaskStates.isBefore(task.getDesired().getState(), desired)) {
-                mutations.add(Mutation.newBuilder()
-                        .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(desired))
-                        .build());
+                mutations.add(StopGate.atOnce(StopCause.STOP_CAUSE_JOB_END, task, desired).toMutation());
             }
         }
         return mutations;

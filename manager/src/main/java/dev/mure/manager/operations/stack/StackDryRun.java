@@ -4,7 +4,7 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.OutdatedSlots;
-import dev.mure.manager.planning.orchestrator.ScaleDown;
+import dev.mure.manager.planning.orchestrator.SurplusSlots;
 import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.steps.ReadySteps;
@@ -129,7 +129,7 @@ public final class StackDryRun {
 
     /** Adds the slots that an existing service loses, and those whose tasks are replaced, to its change. */
     static void describeSlots(ClusterState after, Service changed, StackChange.Builder change) {
-        new ScaleDown(after, changed).plan().ifPresent(change::setRemovedSlots);
+        new SurplusSlots(after, changed).plan().ifPresent(change::setRemovedSlots);
         new OutdatedSlots(after, changed).plan().ifPresent(change::setReplacedSlots);
     }
 }

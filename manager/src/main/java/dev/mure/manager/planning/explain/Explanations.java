@@ -28,6 +28,7 @@ import dev.mure.manager.planning.explain.network.SmallNetworks;
 import dev.mure.manager.planning.explain.releases.FailedDeployment;
 import dev.mure.manager.planning.explain.releases.FailingDomains;
 import dev.mure.manager.planning.explain.releases.OutdatedFiles;
+import dev.mure.manager.planning.explain.services.BlockedStops;
 import dev.mure.manager.planning.explain.services.DeploymentCauses;
 import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.explain.services.PiledReplicas;
@@ -270,7 +271,12 @@ public final class Explanations {
             return List.of(); // Its client is told of its problems.
         }
         List<Finding> findings = new ArrayList<>(ContainedFailureCauses.ofService(service, managers));
-        Optional<Cause> serviceCause = serviceCauses.of(service);
+        BlockedStops blockedStops = new BlockedStops(state, nowMillis);
+        Optional<Cause> budget = service.getRemoved() ? Optional.empty() : blockedStops.usedUpBudget(service);
+        budget.ifPresent(cause -> findings.add(Finding.of(service, cause)));
+        // The advice for a stuck update, another image, would not help.
+        Optional<Cause> serviceCause = serviceCauses.of(service)
+                .filter(cause -> budget.isEmpty() || cause.problem() != ProblemKind.UPDATE_STUCK);
         serviceCause.ifPresent(cause -> findings.add(Finding.of(service, cause)));
         if (service.getRemoved()) {
             return List.copyOf(findings);
@@ -293,6 +299,7 @@ public final class Explanations {
             new RecurringFailureCauses(state, nowMillis).of(service)
                     .ifPresent(cause -> findings.add(Finding.of(service, cause)));
         }
+        blockedStops.missingPrimary(service).ifPresent(cause -> findings.add(Finding.of(service, cause)));
         new MoveCauses(state).of(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         endpointCauses(service).forEach(cause -> findings.add(Finding.of(service, cause)));
         backupCauses.of(service).forEach(cause -> findings.add(Finding.of(service, cause)));

@@ -14,6 +14,7 @@ import dev.mure.manager.planning.explain.model.Finding;
 import dev.mure.manager.planning.explain.model.ManagerObservations;
 import dev.mure.manager.planning.explain.model.ProblemKind;
 import dev.mure.manager.planning.explain.model.SlotName;
+import dev.mure.manager.planning.explain.services.BlockedStops;
 import dev.mure.manager.planning.explain.services.FailureAdvice;
 import dev.mure.manager.planning.explain.services.FailureClassifier;
 import dev.mure.manager.planning.explain.services.SlotCauses;
@@ -23,8 +24,8 @@ import dev.mure.manager.planning.node.RefusedAgents;
 import dev.mure.manager.planning.node.SessionContinuity;
 import dev.mure.manager.planning.orchestrator.EvictionGate;
 import dev.mure.manager.planning.orchestrator.EvictionGate.Decision;
-import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.stop.DisruptionBudget;
 import dev.mure.manager.planning.storage.location.BindLocator;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -321,10 +322,10 @@ final class NodeCauses {
             case Decision.Retry retry -> new RemainingTask(task, "its replacement task failed, and will be retried",
                     Optional.of(slotCauses.ofFailedSuccessor(retry.failed())));
             case Decision.NoBudget(DisruptionBudget budget) ->
-                    awaitingBudget(task, service.get(), budget.firstUnavailable());
+                    awaitingBudget(task, service.get(), budget.unavailable().stream().findFirst());
             case Decision.Queued _ -> new RemainingTask(task, "is queued");
             case Decision.Replace _ -> new RemainingTask(task, "is queued");
-            case Decision.Stop _ -> new RemainingTask(task, "is stopping");
+            case Decision.MayStop _ -> new RemainingTask(task, "is stopping");
         };
     }
 
@@ -347,11 +348,15 @@ final class NodeCauses {
     }
 
     private RemainingTask awaitingBudget(Task task, Service service, Optional<Slot> unavailable) {
-        return new RemainingTask(task,
-                (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")
-                        + " allows no further task of its service to stop"
-                        + unavailable.map(slot -> " while " + SlotName.of(state, slot.tasks().getLast())
-                                + " is out of service").orElse(""),
-                unavailable.flatMap(slotCauses::of));
+        String condition = unavailable
+                .map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " is out of service").orElse("");
+        // A slot that has left its node has no problem of its own to report.
+        Optional<Cause> usedUp =
+                new BlockedStops(state, nowMillis).usedUpBudget(service).filter(_ -> service.hasGlobal());
+        return usedUp.isPresent()
+                ? new RemainingTask(task, "stays" + condition, usedUp)
+                : new RemainingTask(task, (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")
+                        + " allows no further task of its service to stop" + condition,
+                        unavailable.filter(Slot::exists).flatMap(slotCauses::of));
     }
 }

@@ -1,8 +1,11 @@
 package dev.mure.manager.planning.forecast;
 
+import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.service.TaskPolicies;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShutdownDelay;
@@ -10,11 +13,14 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.UpdateConfig;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * The predicted course of a service update, assuming that nothing fails.
@@ -24,6 +30,7 @@ import java.util.function.BooleanSupplier;
  * @param durationMillis the time until the rollout completes, excluding pauses between stages; empty if the rollout
  *     does not complete or the simulation was cut short
  * @param blockers the reasons why slots cannot be replaced, one line each
+ * @param passedSlots names the slots that would stay without a node, and block nothing; empty if there are none
  * @param slotsOmitted the number of slots that would be replaced after the listed waves, if the simulation was cut
  *     short
  * @param slotsAfterPause the number of slots not yet started if the forecast ends at a planned or requested pause;
@@ -32,6 +39,7 @@ import java.util.function.BooleanSupplier;
  *     they have stopped
  */
 public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durationMillis, List<String> blockers,
+        String passedSlots,
         int slotsOmitted, int slotsAfterPause, long shutdownDelayMillis) {
 
     /**
@@ -95,7 +103,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         return cluster.state()
                 .service(serviceId)
                 .map(desired -> simulate(state, desired, inPlace, cluster, mayContinue))
-                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
+                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), "", 0, 0, 0));
     }
 
     private static Forecast simulate(ClusterState before, Service desired, boolean inPlace, VirtualCluster cluster,
@@ -120,10 +128,39 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
                 log.waves(cluster.state()),
                 log.peakExtraTasks(),
                 completed ? OptionalLong.of(cluster.nowMillis() - startMillis) : OptionalLong.empty(),
-                log.blockers(cluster.state()),
+                Stream.concat(log.blockers(cluster.state()).stream(),
+                        blockersOfAllSlots(before, desired, cluster.state(),
+                                withinBudget && log.hasWaves() && !completed && !waitsForUser).stream())
+                        .toList(),
+                log.passedSlots(cluster.state()),
                 withinBudget ? 0 : log.notStarted(),
                 waitsForUser ? log.notStarted() : 0,
                 cluster.wasDelayed(desired.getId()) ? ShutdownDelay.millis(desired) : 0);
+    }
+
+    private static List<String> blockersOfAllSlots(ClusterState before, Service desired, ClusterState last,
+            boolean fails) {
+        List<String> blockers = new ArrayList<>();
+        Rollout rollout = last.rollout(desired.getId()).orElseGet(Rollout::getDefaultInstance);
+        // No simulated task runs a command that the update has only just set.
+        boolean hadCommand =
+                before.service(desired.getId()).filter(old -> TaskPolicies.hasPrimaryCommand(before, old)).isPresent();
+        if (hadCommand && rollout.getNoPrimaryAccepted() && before.rollout(desired.getId())
+                .filter(old -> old.getToRevision() == rollout.getToRevision())
+                .filter(old -> old.getNoPrimaryAccepted() || old.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PRIMARY)
+                .isEmpty()) {
+            blockers.add("primary-cmd succeeds in no task, so the update would wait");
+        }
+        if (fails) {
+            StopCause cause = RolloutStates.isRollback(rollout) && rollout.getToRevision() == desired.getRevision()
+                    ? StopCause.STOP_CAUSE_ROLLBACK
+                    : StopCause.STOP_CAUSE_UPDATE;
+            new StopGate(before, desired, before.clockMillis()).budget(cause).emptySlotsThatUseItUp().stream()
+                    .findFirst()
+                    .ifPresent(slot -> blockers.add("max-unavailable allows no task to stop while "
+                            + SlotName.of(before, slot.tasks().getLast()) + " has none: raise the limit"));
+        }
+        return blockers;
     }
 
     /** Advances the simulation by one step. Returns false if the service is idle or is being rolled back. */
@@ -135,6 +172,9 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         Optional<Rollout> rollout = cluster.state().rollout(serviceId);
         if (rollout.filter(Forecast::isPausedBetweenStages).isPresent()) {
             return passesPause && resume(cluster, serviceId);
+        }
+        if (rollout.filter(current -> current.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PRIMARY).isPresent()) {
+            return resume(cluster, serviceId);
         }
         if (rollout.filter(Forecast::lacksVerdict).isPresent()) {
             Rollout judged = rollout.get().toBuilder().setVerdict(Verdicts.assumed(rollout.get())).build();

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.forecast;
 
+import dev.mure.manager.planning.explain.model.PassedSlotText;
 import dev.mure.manager.planning.forecast.Forecast.Move;
 import dev.mure.manager.planning.forecast.Forecast.Pause;
 import dev.mure.manager.planning.forecast.Forecast.Wave;
@@ -49,6 +50,7 @@ final class MoveLog {
     private final List<OpenWave> waves = new ArrayList<>();
     private final TreeSet<Integer> started = new TreeSet<>();
     private final TreeMap<Integer, String> unschedulable = new TreeMap<>();
+    private boolean sawRollout;
     private int notStarted;
     private int peakExtraTasks;
 
@@ -84,10 +86,12 @@ final class MoveLog {
         Optional<Rollout> rollout = state.rollout(serviceId)
                 .filter(current -> current.getToRevision() == desired.getRevision())
                 .filter(RolloutStates::isUnfinished);
+        sawRollout |= rollout.isPresent();
         Map<Integer, SlotProgress> progress = new HashMap<>();
         rollout.ifPresent(current -> current.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot)));
         List<SlotProgress> newlyStarted = progress.values().stream()
-                .filter(slot -> slot.getStartedClockMillis() > 0 && needsReplacement(target, slot.getSlot()))
+                .filter(slot -> slot.getStartedClockMillis() > 0
+                        && (needsReplacement(target, slot.getSlot()) || isAdded(slot.getSlot())))
                 .filter(slot -> !started.contains(slot.getSlot()))
                 .sorted(Comparator.comparingLong(SlotProgress::getStartedClockMillis)
                         .thenComparingInt(SlotProgress::getSlot))
@@ -112,6 +116,10 @@ final class MoveLog {
      */
     private boolean needsReplacement(CurrentSpec target, int slot) {
         return oldTask(slot).filter(task -> !target.isUpToDate(task)).isPresent();
+    }
+
+    private boolean isAdded(int slot) {
+        return desired.hasGlobal() && oldTask(slot).isEmpty();
     }
 
     private Optional<Task> oldTask(int slot) {
@@ -143,6 +151,12 @@ final class MoveLog {
 
     boolean hasWaves() {
         return !waves.isEmpty();
+    }
+
+    /** Names the slots that the rollout passes; empty if there are none. */
+    String passedSlots(ClusterState finalState) {
+        return finalState.rollout(serviceId).filter(_ -> sawRollout)
+                .map(rollout -> PassedSlotText.of(finalState, rollout)).orElse("");
     }
 
     int peakExtraTasks() {
@@ -188,10 +202,13 @@ final class MoveLog {
                 .reduce((older, newer) -> newer);
     }
 
-    /** Lists the slots that were unschedulable and are not running in the final state, each with its reason. */
+    /** Lists the slots that were unschedulable and are not running in the final state, each with its reason. A passed slot blocks nothing. */
     List<String> blockers(ClusterState finalState) {
+        Set<Integer> passed = Set.copyOf(finalState.rollout(serviceId).filter(_ -> sawRollout)
+                .map(Rollout::getPassedSlotsList).orElse(List.of()));
         return unschedulable.entrySet()
                 .stream()
+                .filter(slot -> !passed.contains(slot.getKey()))
                 .filter(slot -> newTask(finalState, slot.getKey()).filter(TaskStates::isRunning).isEmpty())
                 .map(slot -> desired.getName() + "." + slot.getKey() + ": " + slot.getValue())
                 .toList();

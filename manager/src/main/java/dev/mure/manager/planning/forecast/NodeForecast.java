@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.forecast;
 
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
@@ -9,6 +11,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlannedDeparture.Fate;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -145,9 +148,14 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
                         () -> new Departure(task, Fate.STRANDED, "", error.orElse("its replacement does not start")));
     }
 
-    /** True for a global task on a drained node. It only waits for the other tasks, and blocks nothing itself. */
+    /** True for a global task on a drained node. It only waits for the other tasks, and blocks nothing itself, unless its budget keeps it. */
     private static boolean stopsLast(ClusterState state, Task task) {
         return state.node(task.getOnlyNodeId()).filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+                .flatMap(_ -> state.service(task.getServiceId()))
+                .filter(service -> new StopGate(state, service, state.clockMillis())
+                        .refusal(Stop.ofSlot(StopCause.STOP_CAUSE_DRAIN,
+                                Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))))
+                        .isEmpty())
                 .isPresent();
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.node;
 
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.spec.placement.RequiredDevices;
@@ -24,6 +25,17 @@ public record NodeSelector(Constraints constraints, Platforms platforms, Require
 
     public Optional<PlacementFailure> checkDevices(Node node) {
         return PlacementFailure.DEVICE.unless(devices.isMetBy(node));
+    }
+
+    /** True if a global service's slot may stay on the node, as far as the revision is concerned. */
+    public boolean mayKeepSlot(Node node) {
+        return checkPlacement(node).isEmpty() && !devices.isKnownToBeUnmetBy(node);
+    }
+
+    /** True if the node is due a slot of a global service now. */
+    public boolean mayGetSlot(Node node) {
+        return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription() && NodeConditions.isActive(node)
+                && check(node).isEmpty();
     }
 
     public Optional<PlacementFailure> check(Node node) {

@@ -1,11 +1,13 @@
 package dev.mure.manager.planning.orchestrator;
 
-import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.DisruptionBudget;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
+import dev.mure.manager.planning.stop.VictimRank;
 import dev.mure.manager.planning.storage.location.DataConflict;
-import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
@@ -14,13 +16,13 @@ import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Node;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeMove;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,8 +40,8 @@ public final class EvictionGate {
         /** The task may get a successor; {@code failed} is the previous one, if that has failed. */
         record Replace(boolean mayStartFirst, Optional<Task> failed) implements Decision {}
 
-        /** The task may stop; {@code disrupts} is true if that takes its slot out of service. */
-        record Stop(boolean disrupts) implements Decision {}
+        /** The task may stop. */
+        record MayStop(Stop stop) implements Decision {}
 
         /** The task serves until the move of its volume stops it. */
         record LeavesWithData(VolumeMove move) implements Decision {}
@@ -72,19 +74,15 @@ public final class EvictionGate {
         record NoBudget(DisruptionBudget budget) implements Decision {}
     }
 
-    private static final Comparator<Task> KEPT_FIRST_PRIMARY_LAST =
-            Comparator.comparing((Task task) -> !TaskStates.isKeptUnhealthy(task)).thenComparing(TaskStates::isPrimary);
-
     private final ClusterState state;
     private final Service service;
     private final CurrentSpec current;
     private final boolean rolloutInProgress;
     private final StartGate startGate;
     private final MoveFence moves;
-    private final DisruptionBudget budget;
+    private final StopGate stops;
     private final List<Task> queue;
     private final long nowMillis;
-    private int budgetLeft;
     private long freeLanes;
 
     EvictionGate(ClusterState state, Service service, QuietSlots quiet, StartGate startGate, long nowMillis) {
@@ -96,14 +94,18 @@ public final class EvictionGate {
         this.moves = new MoveFence(state);
         this.nowMillis = nowMillis;
         List<Slot> slots = quiet.others();
-        this.budget = new DisruptionBudget(state, service, slots, quiet.count(), nowMillis);
-        this.queue = slots.stream().flatMap(slot -> servingTask(slot).stream())
-                .filter(task -> Eviction.isDue(state, task) && exemption(task).isEmpty())
-                .sorted(KEPT_FIRST_PRIMARY_LAST).toList();
-        // Counting visits the slots again, and most services have nothing to evict.
-        this.budgetLeft = queue.isEmpty() ? 0 : budget.remaining();
+        this.stops = new StopGate(state, service, slots, quiet.count(), nowMillis);
+        this.queue = VictimRank.sorted(state, slots.stream().flatMap(slot -> servingTask(slot).stream())
+                .filter(task -> Eviction.isDue(state, task) && exemption(task).isEmpty()), this::slotOf);
         this.freeLanes = DisruptionBudget.lanes(service.getUpdate().getParallelism(), slots.size() + quiet.count())
-                - queue.stream().filter(task -> successor(task).isPresent()).count();
+                - queue.stream().filter(this::holdsLane).count();
+    }
+
+    /** A slot whose successor fits nowhere is passed, unless it stops without one. */
+    private boolean holdsLane(Task old) {
+        return successor(old).filter(
+                next -> !EffectiveTaskState.isUnschedulable(next) || StopGate.waitsForDrainedNode(state, next, old))
+                .isPresent();
     }
 
     /** Returns the gate as the planner would see it now. */
@@ -131,14 +133,14 @@ public final class EvictionGate {
         freeLanes--;
     }
 
-    /** Counts a stop that takes a slot out of service. */
-    void countStop() {
-        budgetLeft--;
+    StopGate stops() {
+        return stops;
     }
 
     /** Returns the time at which an exhausted budget may grow without any change of the state. */
     OptionalLong reopensAt() {
-        return queue.isEmpty() || budgetLeft > 0 ? OptionalLong.empty() : budget.growsAtMillis();
+        return queue.stream().findFirst().map(this::causeOf).filter(stops::isUsedUp)
+                .map(cause -> stops.budget(cause).growsAtMillis()).orElse(OptionalLong.empty());
     }
 
     /**
@@ -161,7 +163,7 @@ public final class EvictionGate {
             return Optional.of(new Decision.RunningJob());
         }
         if (service.hasGlobal()) {
-            return Optional.of(new Decision.StopsLast());
+            return Optional.of(decideOnGlobal(slotOf(task)));
         }
         // The rollout does not take over from a successor that already runs.
         return rolloutInProgress && !current.isUpToDate(task) && successor(task).filter(TaskStates::isRunning).isEmpty()
@@ -176,7 +178,9 @@ public final class EvictionGate {
         }
         // A kept task needs no lane: the slots that have one may be waiting for its part of the budget.
         if (freeLanes <= 0 && !TaskStates.isKeptUnhealthy(old)) {
-            return budgetLeft > 0 || allowsStartFirst() ? new Decision.Queued() : new Decision.NoBudget(budget);
+            return allowsStartFirst() || !stops.isUsedUp(causeOf(old))
+                    ? new Decision.Queued()
+                    : new Decision.NoBudget(stops.budget(causeOf(old)));
         }
         Optional<Task> failed = slot.lastFailedSuccessor(old);
         long retryAt = failed.map(this::retryAtMillis).orElse(0L);
@@ -189,26 +193,36 @@ public final class EvictionGate {
                 : new Decision.Replace(mayStartFirst, failed);
     }
 
+    /** Says what a global task waits for. It stops only once the node's other tasks have, but its budget tells more. */
+    private Decision decideOnGlobal(Slot slot) {
+        Stop stop = Stop.ofSlot(StopCause.STOP_CAUSE_DRAIN, slot);
+        return stops.refusal(stop).isPresent()
+                ? new Decision.NoBudget(stops.budget(stop.cause()))
+                : new Decision.StopsLast();
+    }
+
     private Decision decideStop(Task old, Task successor) {
-        Decision stop = new Decision.Stop(TaskStates.isAvailable(old) && !TaskStates.isRunning(successor));
-        if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
-            boolean hasTakenOver = TaskStates.isAvailable(successor)
-                    || (TaskStates.isRunning(successor) && !TaskStates.isAvailable(old));
-            return hasTakenOver ? stop : new Decision.AwaitsSuccessor(successor);
-        }
-        if (TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY)
-                && !waitsForNode(successor, old)) {
+        boolean startsFirst = successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
+        if (startsFirst && !TaskStates.isAvailable(successor)
+                && (!TaskStates.isRunning(successor) || TaskStates.isAvailable(old))) {
             return new Decision.AwaitsSuccessor(successor);
         }
-        if (!slotOf(old).hasNoStoppingTasks(state)) {
-            return new Decision.ExtraTask();
+        Stop stop = Stop.ofTasks(causeOf(old), List.of(old), Optional.of(successor));
+        return stops.refusal(stop).<Decision>map(rule -> switch (rule) {
+            case PREPARATION -> new Decision.AwaitsSuccessor(successor);
+            case EXTRA_TASK -> new Decision.ExtraTask();
+            case DATA -> new Decision.DataInUse(stops.dataConflict(stop).orElseThrow());
+            case BUDGET -> new Decision.NoBudget(stops.budget(stop.cause()));
+        }).orElseGet(() -> new Decision.MayStop(stop));
+    }
+
+    private StopCause causeOf(Task old) {
+        if (!Eviction.mustLeaveNode(state, old)) {
+            return StopCause.STOP_CAUSE_RESTART;
         }
-        Optional<DataConflict> user = startGate.conflictsOf(successor).stream()
-                .filter(conflict -> !(conflict instanceof MoveFence.Moving)).findFirst();
-        if (user.isPresent()) {
-            return new Decision.DataInUse(user.get());
-        }
-        return budgetLeft > 0 || !TaskStates.isAvailable(old) ? stop : new Decision.NoBudget(budget);
+        return state.node(old.getNodeId()).filter(NodeConditions::isDraining).isPresent()
+                ? StopCause.STOP_CAUSE_DRAIN
+                : StopCause.STOP_CAUSE_PLACEMENT;
     }
 
     private Slot slotOf(Task task) {
@@ -228,18 +242,6 @@ public final class EvictionGate {
 
     private boolean hasSameSpec(Task old, Task task) {
         return task.getRevision() == old.getRevision() || (current.isUpToDate(old) && current.isUpToDate(task));
-    }
-
-    /**
-     * True if the successor's data is on the drained node, so that the successor cannot be prepared until the node
-     * is reactivated.
-     */
-    private boolean waitsForNode(Task successor, Task old) {
-        return EffectiveTaskState.isUnassigned(successor)
-                && new DataLocator(state).allowedNodes(successor).isOnly(old.getNodeId())
-                && state.node(old.getNodeId())
-                        .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
-                        .isPresent();
     }
 
     /** A failed successor is retried with the backoff of the restart policy. */

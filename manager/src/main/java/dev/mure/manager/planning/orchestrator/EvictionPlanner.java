@@ -11,6 +11,8 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.QuietSlots;
@@ -21,7 +23,6 @@ import dev.mure.v1.Restart;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Set;
@@ -97,7 +98,7 @@ final class EvictionPlanner implements Planner {
                 .filter(task -> EffectiveTaskState.waitsToStart(state, task) && Eviction.isDue(state, task)).toList();
         for (Task task : misplaced) {
             plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
-            plan.cancel(task);
+            StopGate.cancelRedundant(state, task, plan);
         }
         if (!misplaced.isEmpty()) {
             // The slots have changed, so they are re-evaluated in the next pass.
@@ -105,7 +106,8 @@ final class EvictionPlanner implements Planner {
         }
         StartGate startGate = new StartGate(state);
         EvictionGate gate = new EvictionGate(state, service, quiet, startGate, nowMillis);
-        quiet.others().forEach(slot -> gate.unneededSuccessor(slot).ifPresent(plan::cancel));
+        quiet.others().forEach(
+                slot -> gate.unneededSuccessor(slot).ifPresent(task -> StopGate.cancelRedundant(state, task, plan)));
         gate.reopensAt().ifPresent(at -> plan.wakeAt(TimerKey.service(service.getId()), at));
         for (Task old : gate.queue()) {
             switch (gate.decide(old)) {
@@ -113,12 +115,7 @@ final class EvictionPlanner implements Planner {
                     plan.create(newSuccessor(state, service, old, step, startGate));
                     gate.countSuccessor();
                 }
-                case Decision.Stop(boolean disrupts) -> {
-                    plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
-                    if (disrupts) {
-                        gate.countStop();
-                    }
-                }
+                case Decision.MayStop(Stop stop) -> gate.stops().stop(stop, plan);
                 case Decision.Retry retry -> plan.wakeAt(TimerKey.service(service.getId()), retry.atMillis());
                 default -> {
                     // The other waits end with a change of the state.

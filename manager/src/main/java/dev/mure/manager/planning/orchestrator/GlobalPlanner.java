@@ -4,39 +4,39 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.node.NodeSelector;
+import dev.mure.manager.planning.rollout.GlobalPlacement;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
-import dev.mure.manager.planning.start.NewTask;
-import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
+import dev.mure.manager.planning.stop.VictimRank;
 import dev.mure.manager.planning.storage.location.LocalVolumes;
 import dev.mure.manager.planning.storage.location.VolumeRecords;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
-import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
-import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Maintains one slot of a global service on each eligible node. A slot is pinned to its node. This planner only creates
  * and removes slots; the rollout and restart planners decide which task runs in them, so a node event never bypasses
- * the limits of an update.
+ * the limits of an update. The nodes that a release adds or excludes are {@linkplain GlobalPlacement left to its rollout}.
  *
  * <p>The slot of a node that is down is kept, because it cannot be replaced elsewhere. So is the slot of a job that has
  * started, and for a while that of a drained node; see {@link #waitsForOthers}.
@@ -56,7 +56,7 @@ public final class GlobalPlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         for (Service service : servicesToReconcile(state, changed)) {
             if (!service.getRemoved() && service.hasGlobal()) {
-                reconcile(state, service, plan);
+                reconcile(state, service, nowMillis, plan);
             }
         }
         return plan.build();
@@ -64,12 +64,14 @@ public final class GlobalPlanner implements Planner {
 
     /**
      * Includes jobs whose tasks changed, because a job's slot on a drained node may have to be removed when its task
-     * terminates.
+     * terminates. A changed task may also free an explicit budget, or no longer need its rollout to stop it.
      */
     private static Collection<Service> servicesToReconcile(ClusterState state, Changes changed) {
         return changed.nodes().isEmpty() && !mayHaveAdvancedDrain(state, changed)
                 ? changed.affectedServicesIn(state).stream()
-                        .filter(service -> service.hasJob() || changed.services().contains(service.getId()))
+                        .filter(service -> service.hasJob() || changed.services().contains(service.getId())
+                                || service.hasMaxUnavailable()
+                                || state.rollout(service.getId()).filter(RolloutStates::isUnfinished).isPresent())
                         .toList()
                 : state.services();
     }
@@ -94,65 +96,48 @@ public final class GlobalPlanner implements Planner {
         return node.getAvailability() == Node.Availability.DRAIN;
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
-        NodeSelector selector = NodeSelector.of(state.currentRevision(service).orElseGet(Revision::getDefaultInstance));
-        Map<String, Slot> byNode = new HashMap<>();
-        List<Slot> slots = Slot.existingOf(state, service.getId());
-        slots.forEach(slot -> byNode.putIfAbsent(slot.tasks().getLast().getOnlyNodeId(), slot));
-        List<Slot> surplus = slots.stream().filter(slot -> {
-            String nodeId = slot.tasks().getLast().getOnlyNodeId();
-            return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(node -> mayKeepSlot(selector, node))
-                            .filter(node -> !isDrained(node) || waitsForOthers(state, slot)).isEmpty()
-                            && !isKeptForJob(state, service, slot));
-        }).toList();
+    private void reconcile(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
+        GlobalPlacement placement = new GlobalPlacement(state, service);
+        Set<String> usedNodes = new HashSet<>();
+        List<Map.Entry<Slot, StopCause>> surplus = new ArrayList<>();
+        for (Slot slot : Slot.existingOf(state, service.getId())) {
+            boolean isFirst = usedNodes.add(slot.tasks().getLast().getOnlyNodeId());
+            (isFirst ? causeToLeave(state, service, placement, slot) : Optional.of(StopCause.STOP_CAUSE_REDUNDANT))
+                    .ifPresent(cause -> surplus.add(Map.entry(slot, cause)));
+        }
         boolean mayCreateTasks = ScheduledRuns.mayCreateTasks(state, service);
         List<Node> nodesWithoutSlot = state.nodes().stream()
-                .filter(node -> mayCreateTasks && !byNode.containsKey(node.getId()) && mayGetSlot(selector, node))
+                .filter(node -> mayCreateTasks && !usedNodes.contains(node.getId()) && placement.addsAtOnce(node))
                 .toList();
-        surplus.stream().limit(batchSize).forEach(plan::remove);
-        createSlots(state, service, nodesWithoutSlot.stream().limit(batchSize).toList(), plan);
-        if (Math.max(surplus.size(), nodesWithoutSlot.size()) > batchSize) {
+        int removed = 0;
+        // The budget must first see the new slots, which are not available yet.
+        if (nodesWithoutSlot.isEmpty() || !service.hasMaxUnavailable()) {
+            StopGate gate = new StopGate(state, service, nowMillis);
+            for (Map.Entry<Slot, StopCause> next : VictimRank.sorted(state, surplus.stream(), Map.Entry::getKey)) {
+                if (removed < batchSize && gate.stop(Stop.ofSlot(next.getValue(), next.getKey()), plan)) {
+                    removed++;
+                }
+            }
+        }
+        placement.firstTasks(ids, nodesWithoutSlot.stream().limit(batchSize).toList(), placement::revisionOfNewSlot)
+                .forEach(plan::create);
+        if (nodesWithoutSlot.size() > batchSize || (removed == batchSize && surplus.size() > removed)) {
             plan.continueNextRound(TimerKey.service(service.getId()));
         }
     }
 
-    private void createSlots(ClusterState state, Service service, List<Node> nodes, Plan.Builder plan) {
-        if (nodes.isEmpty()) {
-            return;
+    /** Returns the reason for which this planner removes the slot, once the {@link StopGate} allows it. */
+    static Optional<StopCause> causeToLeave(ClusterState state, Service service, GlobalPlacement placement, Slot slot) {
+        Optional<Node> node = state.node(slot.tasks().getLast().getOnlyNodeId());
+        Optional<StopCause> cause = Optional.empty();
+        if (node.isEmpty()) {
+            cause = Optional.of(StopCause.STOP_CAUSE_NODE_GONE);
+        } else if (placement.excludes(slot) && !placement.isLeftToRollout(slot)) {
+            cause = Optional.of(StopCause.STOP_CAUSE_PLACEMENT);
+        } else if (isDrained(node.get()) && !waitsForOthers(state, slot)) {
+            cause = Optional.of(StopCause.STOP_CAUSE_DRAIN);
         }
-        Set<Integer> usedNumbers =
-                Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
-        StartGate gate = new StartGate(state);
-        long scheduledRun = CurrentSpec.scheduledRun(service.getScheduleStatus());
-        int number = 1;
-        for (Node node : nodes) {
-            Optional<Task> stopping = stoppingTask(state, service, node);
-            if (stopping.isPresent()) {
-                plan.create(NewTask.gated(ids, new SlotId(service.getId(), stopping.get().getSlot()),
-                        service.getRevision(), stopping).setScheduledRun(scheduledRun).build());
-                continue;
-            }
-            while (!usedNumbers.add(number)) {
-                number++;
-            }
-            plan.create(NewTask.firstInSlot(state, ids, new SlotId(service.getId(), number), service, gate)
-                    .setOnlyNodeId(node.getId())
-                    .setScheduledRun(scheduledRun)
-                    .build());
-        }
-    }
-
-    /**
-     * Returns the service's task that is still stopping on the node, for example after a drain was reverted. The next
-     * task must wait for it to terminate.
-     */
-    private static Optional<Task> stoppingTask(ClusterState state, Service service, Node node) {
-        return state.tasksOnNode(node.getId())
-                .stream()
-                .filter(task -> task.getServiceId().equals(service.getId())
-                        && task.getOnlyNodeId().equals(node.getId()) && TaskStates.occupiesNode(task))
-                .reduce((older, newer) -> newer);
+        return cause.filter(_ -> !isKeptForJob(state, service, slot));
     }
 
     /**
@@ -174,16 +159,7 @@ public final class GlobalPlanner implements Planner {
     /** True if at least one node is eligible for a slot of the service. */
     public static boolean hasEligibleNodes(ClusterState state, Service service) {
         return state.currentRevision(service).map(NodeSelector::of)
-                .filter(selector -> state.nodes().stream().anyMatch(node -> mayGetSlot(selector, node))).isPresent();
-    }
-
-    private static boolean mayKeepSlot(NodeSelector selector, Node node) {
-        return selector.checkPlacement(node).isEmpty() && !selector.devices().isKnownToBeUnmetBy(node);
-    }
-
-    private static boolean mayGetSlot(NodeSelector selector, Node node) {
-        return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription() && NodeConditions.isActive(node)
-                && selector.check(node).isEmpty();
+                .filter(selector -> state.nodes().stream().anyMatch(selector::mayGetSlot)).isPresent();
     }
 
     /**

@@ -8,6 +8,8 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.Slot;
@@ -16,6 +18,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
@@ -43,24 +46,25 @@ final class JobPlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         for (Service service : changed.affectedServicesIn(state)) {
             if (!service.getRemoved() && service.hasJob()) {
-                reconcile(state, service, plan);
+                reconcile(state, service, nowMillis, plan);
             }
         }
         return plan.build();
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
+    private void reconcile(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> slots = new ArrayList<>(Slot.existingOf(state, service.getId()));
         if (service.hasReplicated()) {
             List<Slot> surplus = new ScaleDown(state, service).surplus(slots);
-            surplus.forEach(plan::remove);
+            StopGate gate = new StopGate(state, service, nowMillis);
+            surplus.forEach(slot -> gate.stop(Stop.ofSlot(StopCause.STOP_CAUSE_SCALE_DOWN, slot), plan));
             slots.removeAll(surplus);
         }
         slots.stream()
                 .flatMap(slot -> slot.desiredTasks().stream())
                 .filter(task -> !current.isInCurrentRun(task) || ScheduledRuns.isIdle(service))
-                .forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN));
+                .forEach(task -> stop(task, plan));
         if (!ScheduledRuns.mayCreateTasks(state, service)) {
             return;
         }
@@ -101,9 +105,13 @@ final class JobPlanner implements Planner {
             if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
                 plan.cancel(task);
             } else if (!TaskStates.isTerminal(task)) {
-                plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN);
+                stop(task, plan);
             }
         }
+    }
+
+    static void stop(Task task, Plan.Builder plan) {
+        plan.stop(StopGate.atOnce(StopCause.STOP_CAUSE_JOB_END, task, TaskState.TASK_STATE_SHUTDOWN));
     }
 
     /**
@@ -124,7 +132,7 @@ final class JobPlanner implements Planner {
                         && EffectiveTaskState.fillsSlot(state, task))) {
             plan.create(NewTask.replacing(ids, outdated.getLast(), current.revision()).build());
         }
-        outdated.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
+        outdated.forEach(task -> plan.cancel(task, TaskState.TASK_STATE_REMOVE));
     }
 
     static boolean hasStarted(Slot slot, CurrentSpec current) {

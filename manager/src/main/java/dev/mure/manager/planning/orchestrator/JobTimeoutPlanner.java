@@ -15,7 +15,6 @@ import dev.mure.node.template.GoDuration;
 import dev.mure.v1.RunTimer;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -97,7 +96,7 @@ final class JobTimeoutPlanner implements Planner {
     }
 
     private static void stop(List<Task> tasks, Plan.Builder plan) {
-        tasks.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN));
+        tasks.forEach(task -> JobPlanner.stop(task, plan));
     }
 
     /** Names the newest error too, because the run may have spent its time on retries or waiting for a node. */

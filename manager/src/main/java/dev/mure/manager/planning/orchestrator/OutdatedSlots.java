@@ -29,9 +29,8 @@ public record OutdatedSlots(ClusterState state, Service service) {
             return Optional.empty();
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
-        Set<Integer> removed = service.hasReplicated()
-                ? new ScaleDown(state, service).surplus(slots).stream().map(Slot::number).collect(Collectors.toSet())
-                : Set.of();
+        Set<Integer> removed =
+                new SurplusSlots(state, service).among(slots).stream().map(Slot::number).collect(Collectors.toSet());
         CurrentSpec current = new CurrentSpec(state, service);
         List<Integer> outdated = slots.stream()
                 .filter(slot -> !removed.contains(slot.number()) && isOutdated(current, slot))

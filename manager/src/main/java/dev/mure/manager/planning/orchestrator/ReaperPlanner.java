@@ -8,6 +8,7 @@ import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.rollback.StackHistory;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.stop.VacatedSlots;
 import dev.mure.manager.planning.storage.location.VolumeTakeovers;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
@@ -71,18 +72,23 @@ final class ReaperPlanner implements Planner {
         return services.values();
     }
 
-    /** Includes the tasks of changed jobs, because a lost task is retained only as long as it blocks the next run. */
+    /**
+     * Includes the tasks of changed jobs, because a lost task is retained only as long as it blocks the next run, and
+     * those that may record a drain for a changed global service.
+     */
     private static Set<Task> pruneCandidates(ClusterState state, Changes changed) {
         Set<Task> tasks = new LinkedHashSet<>(changed.tasksIn(state));
         changed.services().stream()
                 .filter(id -> state.service(id).filter(Service::hasJob).isPresent())
                 .forEach(id -> tasks.addAll(state.tasksOfService(id)));
+        changed.services().stream().filter(id -> state.service(id).filter(Service::hasGlobal).isPresent())
+                .forEach(id -> tasks.addAll(state.tasksOfSlots(id, state.slotIndex(id).unsteady())));
         return tasks;
     }
 
     /** A task that never had a node never ran, so it leaves no history. */
     private static void pruneIfGone(ClusterState state, Task task, Plan.Builder plan) {
-        if (isGone(state, task)) {
+        if (isGone(state, task) && !VacatedSlots.recordsDrain(state, task)) {
             prune(state, task, plan);
         }
     }

@@ -4,9 +4,11 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.List;
@@ -39,7 +41,8 @@ final class RemovalPlanner implements Planner {
         List<Task> remaining = tasks.stream()
                 .filter(task -> task.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
                 .toList();
-        remaining.stream().limit(batchSize).forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
+        remaining.stream().limit(batchSize).forEach(
+                task -> plan.stop(StopGate.atOnce(StopCause.STOP_CAUSE_REMOVAL, task, TaskState.TASK_STATE_REMOVE)));
         if (remaining.size() > batchSize) {
             plan.continueNextRound(TimerKey.service(service.getId()));
         }

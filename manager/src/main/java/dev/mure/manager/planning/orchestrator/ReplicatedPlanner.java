@@ -4,15 +4,18 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.rollout.Members;
 import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.Members;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -39,27 +42,39 @@ final class ReplicatedPlanner implements Planner {
             if (!service.getRemoved() && service.hasReplicated() && !service.hasJob()
                     && (changed.services().contains(service.getId()) || new Members(state, service).leaveInTurn())
                     && Slot.count(state, service.getId()) != service.getReplicated().getReplicas()) {
-                reconcile(state, service, plan);
+                reconcile(state, service, nowMillis, plan);
             }
         }
         return plan.build();
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
+    private void reconcile(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         int replicas = service.getReplicated().getReplicas();
-        int changes;
+        boolean continues;
         if (slots.size() < replicas) {
-            changes = replicas - slots.size();
-            scaleUp(state, service, slots, slots.size() + Math.min(changes, batchSize), plan);
+            continues = replicas - slots.size() > batchSize;
+            scaleUp(state, service, slots, Math.min(replicas, slots.size() + batchSize), plan);
         } else {
-            List<Slot> leaving = new Members(state, service).nextToLeave(new ScaleDown(state, service).surplus(slots));
-            changes = leaving.size();
-            leaving.stream().limit(batchSize).forEach(plan::remove);
+            continues = scaleDown(new ScaleDown(state, service).surplus(slots), new StopGate(state, service, nowMillis),
+                    plan);
         }
-        if (changes > batchSize) {
+        if (continues) {
             plan.continueNextRound(TimerKey.service(service.getId()));
         }
+    }
+
+    /**
+     * Returns true if the batch was too small. No slot overtakes a member that waits for its turn: if the service is
+     * scaled up meanwhile, its numbers must have no gap.
+     */
+    private boolean scaleDown(List<Slot> surplus, StopGate gate, Plan.Builder plan) {
+        for (Slot slot : surplus.subList(0, Math.min(batchSize, surplus.size()))) {
+            if (!gate.stop(Stop.ofSlot(StopCause.STOP_CAUSE_SCALE_DOWN, slot), plan)) {
+                return false;
+            }
+        }
+        return surplus.size() > batchSize;
     }
 
     private void scaleUp(ClusterState state, Service service, List<Slot> slots, int replicas, Plan.Builder plan) {

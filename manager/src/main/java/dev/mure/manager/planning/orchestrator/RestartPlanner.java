@@ -5,6 +5,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.node.NodeGrace;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.spec.PersistentData;
@@ -12,6 +13,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.List;
@@ -63,7 +65,8 @@ final class RestartPlanner implements Planner {
         }
         for (Task task : toReplace) {
             if (!mayResume(state, slot, task, slotFilled)) {
-                plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN);
+                // A task that has ended gets no cause.
+                plan.stop(StopGate.atOnce(StopCause.STOP_CAUSE_NODE_GONE, task, TaskState.TASK_STATE_SHUTDOWN));
             }
         }
     }

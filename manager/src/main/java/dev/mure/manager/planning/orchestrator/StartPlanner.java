@@ -7,11 +7,13 @@ import dev.mure.manager.planning.StartPermit;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.service.ImportPhases;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.Collection;
@@ -53,7 +55,8 @@ final class StartPlanner implements Planner {
         if (decision instanceof StartGate.Decision.Start(StartPermit permit, List<Task> lost)) {
             // Shut down first, so that two tasks never have desired state RUNNING, even if the plan is only partially
             // applied.
-            lost.forEach(other -> plan.setDesiredState(other, TaskState.TASK_STATE_SHUTDOWN));
+            lost.forEach(other -> plan
+                    .stop(StopGate.atOnce(StopCause.STOP_CAUSE_NODE_GONE, other, TaskState.TASK_STATE_SHUTDOWN)));
             plan.start(permit);
         } else if (decision instanceof StartGate.Decision.Delay(long endMillis)) {
             plan.wakeAt(TimerKey.task(task.getId()), endMillis);

@@ -35,15 +35,16 @@ record ActiveSlots(List<Slot> slots, BitSet finished, int queued) {
 
     /**
      * Omits slots only if the service's rollout is under way, because the start of one examines all slots. Omits none
-     * if any of them may be a primary.
+     * if any of them may be a primary, or is excluded.
      */
     static ActiveSlots of(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> underWay = state.rollout(service.getId())
                 .filter(rollout -> rollout.getToRevision() == service.getRevision()
                         && RolloutStates.isUnfinished(rollout));
         return underWay.isPresent() && !TaskPolicies.hasPrimaryCommand(state, service)
-                ? select(state, service, underWay.get(), nowMillis)
-                : new ActiveSlots(Slot.existingOf(state, service.getId()), new BitSet(), 0);
+                && !(service.hasGlobal() && new GlobalPlacement(state, service).excludesUsedNode())
+                        ? select(state, service, underWay.get(), nowMillis)
+                        : new ActiveSlots(Slot.existingOf(state, service.getId()), new BitSet(), 0);
     }
 
     private static ActiveSlots select(ClusterState state, Service service, Rollout rollout, long nowMillis) {

@@ -58,6 +58,14 @@ record FailureActions(RoundContext round) {
                 RolloutTransitions.withoutProgress(round.policy().progressDeadlineMillis(), blocker));
     }
 
+    /** Acts on a progress deadline that has expired because the budget is used up. Only a failed task blames the release. */
+    Optional<Rollout> onUsedUpBudget(String blocker) {
+        return round.progress().failureCount() == 0
+                ? pause(PauseCause.PAUSE_CAUSE_NO_PROGRESS,
+                        RolloutTransitions.withoutProgress(round.policy().progressDeadlineMillis(), blocker))
+                : onMissedDeadline(blocker);
+    }
+
     private boolean actsOnFailures() {
         return round.policy().failureAction() != FailureAction.CONTINUE
                 && RolloutStates.isMonitored(round.progress().rollout().buildPartial());

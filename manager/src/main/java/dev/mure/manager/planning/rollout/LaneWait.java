@@ -24,6 +24,10 @@ public record LaneWait(Rule rule, long untilMillis) {
         PROBATION,
         /** A new task fails its health check after an early pass. */
         HEALTH_CHECK,
+        /** The first stop waits for a primary. */
+        NO_PRIMARY,
+        /** Excluded nodes wait until the updated slots have been monitored. */
+        MONITOR,
         /** The next stage has all its slots, or waits for an old task to share the requests with. */
         STAGE
     }
@@ -35,6 +39,7 @@ public record LaneWait(Rule rule, long untilMillis) {
     /** Returns the reason that the planner would now find; empty if it would start a slot, or none is due. */
     public static Optional<LaneWait> of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         RoundContext round = RoundContext.of(state, service, rollout, nowMillis);
-        return new Lanes(round, _ -> {}).choose(new ShareStages(round), round.timing().probation()).refusal();
+        return new Lanes(round, _ -> {})
+                .choose(new ShareStages(round), round.timing().probation(), new UpdateHolds(round)).refusal();
     }
 }

@@ -1,6 +1,9 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.rollout.LaneWait.Rule;
+import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.v1.Node;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,22 +22,22 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
     /**
      * The slots that get the free lanes.
      *
+     * @param nodes the nodes that get a new slot of a global service
      * @param refusal the reason why none does, although one is due
      */
-    record Choice(List<SlotTransition> slots, Optional<LaneWait> refusal) {}
+    record Choice(List<SlotTransition> slots, List<Node> nodes, Optional<LaneWait> refusal) {}
 
     /**
      * Chooses the slots to start. Only running slots wait for the {@link FirstBatch}. A refusal names the last rule that
      * held a slot back, because that slot is the closest to a lane.
      */
-    Choice choose(ShareStages shares, Probation probation) {
+    Choice choose(ShareStages shares, Probation probation, UpdateHolds holds) {
         if (shares.awaitsOldTask()) {
-            return new Choice(List.of(), Optional.of(new LaneWait(Rule.STAGE)));
+            return new Choice(List.of(), List.of(), Optional.of(new LaneWait(Rule.STAGE)));
         }
         int occupied = 0;
         long nextFreeAt = Long.MAX_VALUE;
-        for (SlotTransition transition : round.transitions()) {
-            long freeAt = round.timelineOf(transition).delayEndsAt();
+        for (long freeAt : round.timelines().mapToLong(SlotTimeline::delayEndsAt).toArray()) {
             if (round.nowMillis() < freeAt) {
                 occupied++;
                 nextFreeAt = Math.min(nextFreeAt, freeAt);
@@ -43,8 +46,25 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
         long free = Math.min(round.policy().lanes() - occupied, slotsUntilNextStage());
         List<SlotTransition> due = dueSlots();
         Optional<LaneWait> refusal = Optional.empty();
-        if (due.removeIf(new PrimaryOrder(round)::holds)) {
+        LateSlots late = new LateSlots(round);
+        if (due.removeIf(slot -> late.holds(slot) || (LateSlots.isLate(slot) && !round.nodesToAdd().isEmpty()))) {
             refusal = Optional.of(waitForAllLanes());
+        }
+        Optional<LaneWait> unproven =
+                due.stream().anyMatch(SlotTransition::isExcluded) ? waitToGiveUpNodes() : Optional.empty();
+        if (unproven.isPresent() && due.removeIf(SlotTransition::isExcluded)) {
+            refusal = unproven;
+        }
+        if (holds.forbidStops() && due.removeIf(SlotTransition::isRunning)) {
+            refusal = Optional.of(new LaneWait(holds.awaitPrimary() ? Rule.NO_PRIMARY : Rule.OTHER_SLOTS));
+        }
+        // Like slots that do not run, new ones go first.
+        List<Node> nodes = round.nodesToAdd().stream()
+                .limit(probation.closesLanes() || round.timing().isFrozen() ? 0 : Math.max(0, free)).toList();
+        free -= nodes.size();
+        occupied += nodes.size();
+        if (nodes.size() < round.nodesToAdd().size()) {
+            wakeAt.accept(nextFreeAt);
         }
         if (probation.closesLanes() && due.removeIf(slot -> !mayStartDuringProbation(slot))) {
             refusal = Optional.of(waitForProbation(probation));
@@ -71,7 +91,32 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
                 refusal = Optional.of(allRun ? waitForAnyLane() : waitUntil(Rule.DELAY, nextFreeAt));
             }
         }
-        return new Choice(chosen, refusal.filter(_ -> chosen.isEmpty()));
+        return new Choice(chosen, nodes, refusal.filter(_ -> chosen.isEmpty() && nodes.isEmpty()));
+    }
+
+    /** An update gives up its first node only once the release runs elsewhere, and has passed its monitoring and its shares. */
+    private Optional<LaneWait> waitToGiveUpNodes() {
+        Rollout.Builder rollout = round.progress().rollout();
+        if (!round.progress().excluded().isEmpty()) {
+            return Optional.empty();
+        }
+        if (RolloutStates.isRollback(rollout)) {
+            // Its target may be meant for nodes that are gone.
+            return round.active().total() > round.transitions().stream().filter(SlotTransition::isExcluded).count()
+                    ? Optional.empty()
+                    : Optional.of(new LaneWait(Rule.OTHER_SLOTS));
+        }
+        if (!RolloutStates.remainingShares(rollout).isEmpty()) {
+            return Optional.of(new LaneWait(Rule.STAGE));
+        }
+        if (round.nowMillis() < rollout.getWatchUntilClockMillis()) {
+            wakeAt.accept(rollout.getWatchUntilClockMillis());
+            return Optional.of(new LaneWait(Rule.MONITOR, rollout.getWatchUntilClockMillis()));
+        }
+        return round.transitions().stream()
+                .anyMatch(slot -> !slot.isDirty() && (slot.isRunning() || slot.hasSucceeded()))
+                        ? Optional.empty()
+                        : Optional.of(new LaneWait(Rule.OTHER_SLOTS));
     }
 
     /** A kept task may use up the budget that the slots on probation need. */
@@ -99,8 +144,7 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
     }
 
     private Stream<SlotTimeline> laneHolders() {
-        return round.transitions().stream().map(round::timelineOf)
-                .filter(slot -> slot.laneFreeAt() > round.nowMillis());
+        return round.timelines().filter(slot -> slot.laneFreeAt() > round.nowMillis());
     }
 
     private static LaneWait waitFor(Optional<SlotTimeline> holder) {
@@ -115,18 +159,18 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
 
     /**
      * Returns the slots that must give their lanes back, because they could otherwise wait forever for a slot that
-     * needs one: the old task has become a primary, or a kept task elsewhere takes from the disruption budget.
+     * needs one: the slot has become {@linkplain LateSlots late}, or a kept task elsewhere takes from the disruption budget.
      */
     List<SlotTransition> slotsToRequeue() {
-        if (round.transitions().stream().noneMatch(slot -> slot.hasOldPrimary() || slot.isKeptUnhealthy())) {
+        if (round.transitions().stream().noneMatch(slot -> LateSlots.isLate(slot) || slot.isKeptUnhealthy())) {
             return List.of();
         }
         List<SlotTransition> due = dueSlots();
         boolean keptIsDue = due.stream().anyMatch(SlotTransition::isKeptUnhealthy);
-        Optional<SlotTransition> first = due.stream().min(SlotPriority.PRIMARIES_LAST);
+        Optional<SlotTransition> first = due.stream().min(LateSlots.ORDER);
         List<SlotTransition> requeued = new ArrayList<>();
         for (SlotTransition slot : round.transitions()) {
-            boolean isBehind = first.filter(other -> PrimaryOrder.isBehind(slot, other)).isPresent();
+            boolean isBehind = first.filter(other -> LateSlots.isBehind(slot, other)).isPresent();
             boolean startFirst = round.progress().find(slot.number()).filter(slot::isStartFirst).isPresent();
             boolean awaitsSwap = round.progress().isInProgress(slot.number()) && slot.isRunning()
                     && !slot.serving().isEmpty() && !slot.runsAlongside();
@@ -153,7 +197,7 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
         }
         List<SlotTransition> unprepared = dueSlots().stream()
                 .filter(transition -> !round.progress().started(transition.number()) && transition.isRunning()
-                        && transition.successor().isEmpty())
+                        && transition.successor().isEmpty() && !transition.isExcluded())
                 .toList();
         return firstByPriority(unprepared, missing);
     }
@@ -188,7 +232,7 @@ record Lanes(RoundContext round, LongConsumer wakeAt) {
     private List<SlotTransition> firstByPriority(List<SlotTransition> candidates, long count) {
         return count <= 0
                 ? List.of()
-                : candidates.stream().sorted(SlotPriority.comparator(round.state(), round.progress())).limit(count)
+                : candidates.stream().sorted(SlotPriority.comparator(round.progress())).limit(count)
                         .toList();
     }
 }

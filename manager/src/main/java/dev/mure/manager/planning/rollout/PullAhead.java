@@ -4,12 +4,12 @@ import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.ServiceLogins;
+import dev.mure.manager.planning.stop.VictimRank;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.SlotIndex;
-import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ImagePull;
@@ -110,10 +110,11 @@ public final class PullAhead {
                 steady.or(slots);
             }
         });
-        return Stream.concat(firstOldTasks(index.unsteady().stream()), firstOldTasks(steady.stream().boxed()))
-                .sorted(Comparator.comparing(TaskStates::isAvailable)
-                        .thenComparing(task -> TaskStates.isAvailable(task) && TaskStates.isPrimary(task))
-                        .thenComparingInt(Task::getSlot))
+        Stream<Task> front =
+                Stream.concat(firstOldTasks(index.unsteady().stream()), firstOldTasks(steady.stream().boxed()))
+                        .sorted(Comparator.comparingInt(Task::getSlot));
+        return VictimRank.sorted(state, front, task -> Slot.of(state, new SlotId(task.getServiceId(), task.getSlot())))
+                .stream()
                 .limit(slotsAhead(index.steadyCount() + index.unsteady().size()))
                 .toList();
     }

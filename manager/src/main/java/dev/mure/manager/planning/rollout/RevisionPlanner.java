@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  *
  * <p>A revision becomes stable when no rollout is in progress or paused, and all slots have run it concurrently for the
  * update's monitor time or have completed successfully with it. This includes a service's first revision, which no
- * rollout introduced. The time at which all slots first ran the revision is recorded too, without the stable flag, so
+ * rollout introduced. Slots that wait for a node are left out, provided that one slot remains. The time at which all slots first ran the revision is recorded too, without the stable flag, so
  * that a rollback can target a revision that ran if none is stable. A revision that has failed most of its requests
  * waits for the end of its traffic watch, and one that has failed nearly all until it serves them.
  */
@@ -118,14 +118,17 @@ public final class RevisionPlanner implements Planner {
         // Fast path: usually one of the last slots is not running yet, and there may be thousands of others.
         for (int number : state.slotIndex(service.getId()).unsteady().reversed()) {
             Slot slot = Slot.of(state, new SlotId(service.getId(), number));
-            if (slot.exists() && lastStart(state, current, List.of(slot)).isEmpty()) {
+            if (slot.exists() && lastStart(state, current, List.of(slot)).isEmpty()
+                    && !PassedSlots.waitsForNode(state, service, slot)) {
                 return;
             }
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
         long desiredSlots = service.hasReplicated() ? service.getReplicated().getReplicas() : slots.size();
-        OptionalLong lastStart = lastStart(state, current, slots);
-        if (slots.isEmpty() || slots.size() != desiredSlots || lastStart.isEmpty()) {
+        List<Slot> witnesses = slots.stream().filter(slot -> !PassedSlots.waitsForNode(state, service, slot)
+                || lastStart(state, current, List.of(slot)).isPresent()).toList();
+        OptionalLong lastStart = lastStart(state, current, witnesses);
+        if (witnesses.isEmpty() || slots.size() != desiredSlots || lastStart.isEmpty()) {
             return;
         }
         long stableAt =

@@ -6,6 +6,7 @@ import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.Mutation;
@@ -14,8 +15,8 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
-import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetRollout;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TrafficVerdict;
@@ -224,7 +225,12 @@ public final class RolloutControl {
                 : RolloutStart.resume(paused.toBuilder(),
                         UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis).build();
         Rollout.Builder next = resumed.toBuilder();
-        SlotStages.pass(next, StageScaling.hasLostStage(state, paused) ? slotsOfNextStage(paused) : progress.started());
+        if (RolloutStates.isOnHold(paused)) {
+            UpdateHolds.accept(paused, next);
+        } else {
+            SlotStages.pass(next,
+                    StageScaling.hasLostStage(state, paused) ? slotsOfNextStage(paused) : progress.started());
+        }
         ShareStages.onResume(paused, next);
         if (resetFailures) {
             TrafficWatches.restart(next);
@@ -253,11 +259,7 @@ public final class RolloutControl {
 
     /** Removes a task that waits for its restart, because the task was prepared before the user fixed the failure. */
     private static Mutation removeTask(Task task) {
-        return Mutation.newBuilder()
-                .setSetDesiredState(SetDesiredState.newBuilder()
-                        .setTaskId(task.getId())
-                        .setState(TaskState.TASK_STATE_REMOVE))
-                .build();
+        return StopGate.atOnce(StopCause.STOP_CAUSE_REDUNDANT, task, TaskState.TASK_STATE_REMOVE).toMutation();
     }
 
     private static Optional<String> rejectUnlessInProgress(Service service, Optional<Rollout> existing, String verb) {

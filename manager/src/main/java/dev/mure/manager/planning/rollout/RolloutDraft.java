@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A mutable working copy of a {@code Rollout}, used while a planner updates it. */
@@ -77,6 +78,22 @@ final class RolloutDraft {
         return started(slot) && find(slot).filter(existing -> existing.getSettledClockMillis() == 0).isPresent();
     }
 
+    /** True if the slot has been given a lane, and has had a node since. */
+    boolean hadNodeInTurn(int slot) {
+        return started(slot) && !slots.get(slot).getWithoutNode();
+    }
+
+    /** Returns the progress of the slots whose nodes the rollout gives up, or has given up. */
+    List<SlotProgress.Builder> excluded() {
+        return slots.values().stream().filter(SlotProgress.Builder::getExcluded).toList();
+    }
+
+    /** Forgets the turn of a slot that is passed. A failure stays counted. */
+    void pass(int slot) {
+        find(slot).ifPresent(SlotProgress.Builder::clearOnProbation);
+        releaseLane(slot);
+    }
+
     /** Returns the number of slots that have been given a lane so far. */
     int started() {
         return finished.size() + (int) slots.keySet().stream().filter(this::started).count();
@@ -110,13 +127,15 @@ final class RolloutDraft {
 
     /**
      * Drops the progress of removed slots, because their numbers may be reused by slots that were never started.
-     * Failures that were counted stay counted.
+     * Failures that were counted stay counted, and slots that were given up keep their lanes.
      */
     void retain(Set<Integer> existingSlots, long nowMillis) {
-        slots.values().removeIf(slot -> !existingSlots.contains(slot.getSlot()) && slot.getFailedTaskId().isEmpty());
+        Predicate<SlotProgress.Builder> removed =
+                slot -> !existingSlots.contains(slot.getSlot()) && !slot.getExcluded();
+        slots.values().removeIf(removed.and(slot -> slot.getFailedTaskId().isEmpty()));
         slots.values()
                 .stream()
-                .filter(slot -> !existingSlots.contains(slot.getSlot()) && slot.getSettledClockMillis() == 0)
+                .filter(removed.and(slot -> slot.getSettledClockMillis() == 0))
                 .forEach(slot -> slot.setSettledClockMillis(Math.max(1, nowMillis)).clearRetryClockMillis());
     }
 
@@ -140,13 +159,13 @@ final class RolloutDraft {
                 (number, existing) -> existing.getFailedTaskId().isEmpty() && !existing.getOnProbation()
                         ? null
                         : existing.clearStartedClockMillis().clearDeadlineClockMillis().clearOrder()
-                                .clearOrderReason());
+                                .clearOrderReason().clearWithoutNode().clearExcluded());
     }
 
     /** Makes a slot wait for a lane again. Its failures stay recorded. */
     void requeue(int slot) {
         getOrCreate(slot).clearStartedClockMillis().clearSettledClockMillis().clearGood().clearDeadlineClockMillis()
-                .clearOrder().clearOrderReason();
+                .clearOrder().clearOrderReason().clearWithoutNode().clearExcluded();
     }
 
     /** Requeues the slots that have been given a lane. Omitted slots stay finished. */

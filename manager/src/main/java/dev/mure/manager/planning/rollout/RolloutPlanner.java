@@ -6,12 +6,15 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.rollback.RevisionMarks;
 import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -45,16 +48,18 @@ public final class RolloutPlanner implements Planner {
 
     /**
      * A node change also affects all global services, because a pinned task may wait for the node without being
-     * assigned to it, and all services with constraints, which the node may no longer meet.
+     * assigned to it, and all services with constraints, which the node may no longer meet. Any change may
+     * make room for a passed slot.
      */
     private static List<Service> servicesToReconcile(ClusterState state, Changes changed) {
         List<Service> affected = changed.affectedServicesIn(state);
-        return changed.nodes().isEmpty()
-                ? affected
-                : Stream.concat(affected.stream(),
-                        state.services().stream().filter(service -> dependsOnNodes(state, service)))
-                        .distinct()
-                        .toList();
+        Set<String> ids = affected.stream().map(Service::getId).collect(Collectors.toSet());
+        return Stream.concat(affected.stream(), state.services().stream()
+                .filter(service -> !ids.contains(service.getId())
+                        && ((!changed.nodes().isEmpty() && dependsOnNodes(state, service))
+                                || (state.rollout(service.getId()).filter(RolloutStates::isUnfinished).isPresent()
+                                        && PassedSlots.mayExist(state, service)))))
+                .toList();
     }
 
     /**
@@ -87,7 +92,7 @@ public final class RolloutPlanner implements Planner {
         ActiveSlots slots = ActiveSlots.of(state, service, nowMillis);
         List<SlotTransition> transitions = SlotTransition.allOf(state, service, slots.slots());
         for (SlotTransition transition : transitions) {
-            transition.superfluous().forEach(plan::cancel);
+            transition.superfluous().forEach(task -> StopGate.cancelRedundant(state, task, plan));
         }
         Optional<Rollout> current = currentRollout(state, service, transitions, existing, nowMillis);
         if (current.isPresent()) {

@@ -25,6 +25,7 @@ final class RolloutRound {
 
     private final RoundContext round;
     private final SlotSwaps swaps;
+    private final UpdateHolds holds;
     private final Plan.Builder plan;
     private Probation probation;
 
@@ -32,6 +33,7 @@ final class RolloutRound {
         this.round = round;
         this.probation = round.timing().probation();
         this.swaps = new SlotSwaps(round, ids, plan);
+        this.holds = new UpdateHolds(round);
         this.plan = plan;
     }
 
@@ -53,6 +55,7 @@ final class RolloutRound {
         if (failedTask.isPresent()) {
             probation = new Probation(round.state(), round.service(), round.progress().build());
         }
+        wakeAt(holds.act());
         Optional<Rollout> rollback = actOnFailures(failedTask);
         if (rollback.isPresent()) {
             return rollback.get();
@@ -63,13 +66,18 @@ final class RolloutRound {
         if (round.progress().isAdvancing()) {
             endReachedStage(List.of(shares, new SlotStages(round)));
         }
+        // An update waits with its passed slots, so that a node that returns bypasses no stage.
+        if (round.progress().isAdvancing()
+                && (allSlotsUpdated() || RolloutStates.isRollback(round.progress().rollout()))) {
+            round.passed().stream().filter(SlotTransition::isDirty).forEach(swaps::prepare);
+        }
         if (round.progress().isAdvancing()) {
             startNextSlots(shares);
             completeIfDone();
         } else {
             swaps.cancelPreparedTasks();
         }
-        wakeAt(new PrimaryOrder(round).nextChangeAt());
+        wakeAt(new LateSlots(round).nextChangeAt());
         return round.progress().build();
     }
 
@@ -79,6 +87,14 @@ final class RolloutRound {
     private void trackSlots() {
         round.progress().retain(round.active().slots().stream().map(Slot::number).collect(Collectors.toSet()),
                 round.nowMillis());
+        round.passed().forEach(slot -> round.progress().pass(slot.number()));
+        for (SlotTransition transition : round.transitions()) {
+            round.progress().find(transition.number()).filter(_ -> round.progress().started(transition.number()))
+                    .ifPresent(slot -> slot
+                            .setExcluded(transition.isExcluded())
+                            .setWithoutNode(
+                                    slot.getWithoutNode() && !PassedSlots.hasNode(round.state(), transition.slot())));
+        }
         Set<Integer> updatable = round.transitions().stream()
                 .filter(transition -> !transition.waitsForRegistry() && transition.nodeRefusal().isEmpty()
                         && swaps.dataConflict(transition).isEmpty() && !isFrozenByOtherSlot(transition))
@@ -88,7 +104,8 @@ final class RolloutRound {
         adoptOverlappingSlots();
         if (round.progress().nextStage(round.policy()).isPresent()) {
             // A scale-up before a stage adds slots that have to be updated.
-            int toUpdate = round.active().queued() + round.progress().finishedCount()
+            int toUpdate = round.nodesToAdd().size() + round.givenUp().size() + round.active().queued()
+                    + round.progress().finishedCount()
                     + (int) round.transitions().stream()
                             .filter(transition -> transition.isDirty() || round.progress().started(transition.number()))
                             .count();
@@ -97,7 +114,9 @@ final class RolloutRound {
     }
 
     private boolean isFrozenByOtherSlot(SlotTransition transition) {
-        return round.timing().isFrozen() && !transition.serving().isEmpty()
+        boolean held = holds.forbidStops() && transition.isRunning() && transition.successor().isPresent()
+                && !transition.runsAlongside();
+        return (round.timing().isFrozen() || held) && !transition.serving().isEmpty()
                 && !round.timelineOf(transition).failsCheck();
     }
 
@@ -136,7 +155,8 @@ final class RolloutRound {
             long deadline = round.progress().rollout().getProgressDeadlineClockMillis();
             wakeAt(deadline);
             if (round.nowMillis() >= deadline) {
-                rollback = failures.onMissedDeadline(describeBlocker());
+                rollback = describeUsedUpBudget().map(failures::onUsedUpBudget)
+                        .orElseGet(() -> failures.onMissedDeadline(describeBlocker()));
             }
         }
         return rollback;
@@ -148,10 +168,23 @@ final class RolloutRound {
                 && round.progress().rollout().getCanaryUntilClockMillis() == 0;
     }
 
+    /** Describes an explicit budget that keeps a slot waiting, if slots without any task have used it up. */
+    private Optional<String> describeUsedUpBudget() {
+        boolean waits = round.transitions().stream().anyMatch(
+                slot -> round.progress().isInProgress(slot.number()) && slot.isRunning() && slot.isReadyToSwap());
+        return SwapGate.stopGateOf(round).budget(round.stopCause()).emptySlotsThatUseItUp().stream().findFirst()
+                .filter(_ -> waits)
+                .map(slot -> "max-unavailable allows no further task to stop while slot " + slot.number()
+                        + " has none: raise the limit");
+    }
+
     /** Describes what the first in-progress or failed slot is waiting for; empty if that is unknown. */
     private String describeBlocker() {
         if (round.timing().isFrozen()) {
             return "a new task fails its health check";
+        }
+        if (!round.transitions().isEmpty() && round.transitions().stream().allMatch(SlotTransition::isExcluded)) {
+            return "no available node meets the placement";
         }
         for (SlotTransition transition : round.transitions()) {
             int slot = transition.number();
@@ -178,7 +211,7 @@ final class RolloutRound {
         shares.followScaling();
         new SlotStages(round).followScaling();
         shares.enforceStartFirst();
-        swaps.advance(shares, probation);
+        swaps.advance(shares, probation, holds);
         for (SlotTransition transition : SlotTransition.waitingForNode(round.state(), round.service(),
                 round.active().slots())) {
             swaps.cancelIfNotStarted(transition);
@@ -200,7 +233,9 @@ final class RolloutRound {
 
     private void startNextSlots(ShareStages shares) {
         Lanes lanes = new Lanes(round, this::wakeAt);
-        lanes.choose(shares, probation).slots().forEach(swaps::start);
+        Lanes.Choice choice = lanes.choose(shares, probation, holds);
+        swaps.add(choice.nodes());
+        choice.slots().forEach(swaps::start);
         shares.enforceStartFirst();
         for (SlotTransition transition : round.transitions()) {
             if (transition.serving().isEmpty()) {
@@ -214,14 +249,14 @@ final class RolloutRound {
 
     // ---- completion
 
-    /** True if every slot is on the new revision and none is in progress. */
+    /** True if every slot that is not passed is on the new revision, and none is in progress. */
     private boolean allSlotsUpdated() {
-        return round.transitions().stream()
-                .noneMatch(transition -> transition.isDirty() || round.progress().isInProgress(transition.number()));
+        return !round.hasWorkLeft() && !round.hasSlotInProgress();
     }
 
     private void completeIfDone() {
-        if (!allSlotsUpdated() || round.timing().isFrozen()) {
+        if (!allSlotsUpdated() || round.timing().isFrozen()
+                || round.passed().stream().anyMatch(SlotTransition::isDirty)) {
             return;
         }
         Rollout.Builder rollout = round.progress().rollout();
@@ -231,6 +266,7 @@ final class RolloutRound {
             wakeAt(completeAt);
             return;
         }
+        round.passed().forEach(slot -> rollout.addPassedSlots(slot.number()));
         TrafficWatches.onCompletion(round.service(), rollout, round.nowMillis());
         RolloutTransitions.complete(rollout, round.state(), round.nowMillis());
     }

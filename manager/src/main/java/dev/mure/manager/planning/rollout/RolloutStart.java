@@ -3,6 +3,8 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;
@@ -35,7 +37,7 @@ final class RolloutStart {
      * Builds the rollout of all dirty slots to the service's current revision; empty if there is nothing to do. A slot
      * that the replaced rollout left in the middle of a swap, with no running task, is in progress from the start. It
      * occupies a lane, so that the parallelism limit holds across updates. So is a slot in which a drain or a restart is
-     * about to start the abandoned release.
+     * about to start the abandoned release. {@link PassedSlots} are not.
      */
     static Optional<Rollout> forUpdate(ClusterState state, Service service, List<SlotTransition> transitions,
             Optional<Rollout> replaced, long nowMillis) {
@@ -51,25 +53,33 @@ final class RolloutStart {
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .collect(Collectors.toSet());
+        Optional<GlobalPlacement> placement =
+                service.hasGlobal() ? Optional.of(new GlobalPlacement(state, service)) : Optional.empty();
+        int nodesToAdd = placement.map(global -> global.nodesToAdd().size()).orElse(0);
+        Set<SlotTransition> passed =
+                Set.copyOf(PassedSlots.among(state, service, transitions, nodesToAdd > 0, _ -> false, nowMillis));
         List<SlotTransition> remaining = transitions.stream()
                 .filter(transition -> inProgress.contains(transition.number()) || transition.isAboutToStart(abandoned))
-                .filter(transition -> !transition.isRunning()).toList();
+                .filter(transition -> !transition.isRunning() && !passed.contains(transition)).toList();
         List<SlotTransition> toUpdate = transitions.stream()
                 .filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
         UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), transitions.size());
-        if (toUpdate.isEmpty()) {
+        if (toUpdate.isEmpty() && nodesToAdd == 0) {
             return Optional.empty();
         }
         Rollout.Builder rollout = initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
                 .setState(RolloutState.ROLLOUT_STATE_UPDATING)
                 .setMessage(IN_PROGRESS_MESSAGE)
                 .setStartedAt(StateTime.wallTime(state, nowMillis))
-                .setFromRevision(mostCommonRevision(toUpdate))
+                .setFromRevision(
+                        toUpdate.isEmpty() ? placement.orElseThrow().baselineRevision() : mostCommonRevision(toUpdate))
                 .setToRevision(service.getRevision())
-                .setSlotsTotal(toUpdate.size())
+                .setSlotsTotal(Math.max(1,
+                        nodesToAdd + (int) toUpdate.stream().filter(slot -> !passed.contains(slot)).count()))
                 .setPromoted(policy.config().getSharesCount() > 0 && isProven(state, service, transitions, replaced))
-                .addAllSlots(remaining.stream().map(transition -> carryOver(transition, replaced, policy, nowMillis))
-                        .toList());
+                .addAllSlots(
+                        remaining.stream().map(transition -> carryOver(state, transition, replaced, policy, nowMillis))
+                                .toList());
         // A node that catches up must not put a revision on trial again that has long been stable.
         if (state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
             TrafficWatches.begin(state, service, rollout);
@@ -130,7 +140,10 @@ final class RolloutStart {
         List<SlotTransition> transitions = SlotTransition.allOf(state, service);
         UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), transitions.size());
         List<SlotProgress> carried = new ArrayList<>();
-        int remaining = 0;
+        rollout.getSlotsList().stream().filter(
+                slot -> slot.getExcluded() && !Slot.of(state, new SlotId(service.getId(), slot.getSlot())).exists())
+                .forEach(carried::add);
+        int remaining = service.hasGlobal() ? new GlobalPlacement(state, service).nodesToAdd().size() : 0;
         for (SlotTransition transition : transitions) {
             SlotProgress before =
                     RolloutStates.progressOf(rollout, transition.number()).orElse(SlotProgress.getDefaultInstance());
@@ -141,7 +154,8 @@ final class RolloutStart {
             boolean needsTask = !transition.isDirty() && transition.isPermanentlyTerminated()
                     && (onProbation || (before.getRetryClockMillis() > 0 && before.getSettledClockMillis() == 0));
             if (needsTask || (started && (!transition.isDirty() || transition.successor().isPresent()))) {
-                SlotProgress.Builder slot = carryOver(transition, Optional.of(rollout), policy, nowMillis).toBuilder();
+                SlotProgress.Builder slot =
+                        carryOver(state, transition, Optional.of(rollout), policy, nowMillis).toBuilder();
                 if (needsTask) {
                     slot.setRetryClockMillis(Math.max(1, nowMillis));
                 }
@@ -152,6 +166,7 @@ final class RolloutStart {
                 remaining++;
             }
         }
+        carried.sort(Comparator.comparingInt(SlotProgress::getSlot));
         return resume(rollout.toBuilder(), policy, nowMillis)
                 .setStartedAt(StateTime.wallTime(state, nowMillis))
                 .setStartedClockMillis(nowMillis)
@@ -176,7 +191,8 @@ final class RolloutStart {
                 .clearPausedAt();
     }
 
-    private static SlotProgress carryOver(SlotTransition transition, Optional<Rollout> from, UpdatePolicy policy,
+    private static SlotProgress carryOver(ClusterState state, SlotTransition transition, Optional<Rollout> from,
+            UpdatePolicy policy,
             long nowMillis) {
         boolean settled = !transition.isDirty() && transition.successor().filter(TaskStates::isRunning).isPresent();
         return SlotProgress.newBuilder()
@@ -184,6 +200,7 @@ final class RolloutStart {
                 .setStartedClockMillis(Math.max(1, nowMillis))
                 .setSettledClockMillis(settled ? Math.max(1, nowMillis) : 0)
                 .setGood(settled)
+                .setWithoutNode(!PassedSlots.hasNode(state, transition.slot()))
                 .setFallbackRevision(from.flatMap(rollout -> RolloutStates.progressOf(rollout, transition.number()))
                         .map(SlotProgress::getFallbackRevision).orElse(0L))
                 .setDeadlineClockMillis(policy.slotDeadline(transition, nowMillis))

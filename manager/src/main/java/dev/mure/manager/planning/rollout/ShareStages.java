@@ -55,7 +55,7 @@ final class ShareStages implements Stages {
                                 .filter(slot -> slot.getOrder() == Order.START_FIRST)
                                 .isPresent())
                         .thenComparing(transition -> !isHealthy(transition))
-                        .thenComparing(SlotPriority.comparator(round.state(), round.progress())))
+                        .thenComparing(SlotPriority.comparator(round.progress())))
                 .map(SlotTransition::number);
     }
 
@@ -141,9 +141,7 @@ final class ShareStages implements Stages {
     /** The current stage's share is in effect once its slots have settled, provided that an old task is left. */
     @Override
     public boolean isReached() {
-        return remain() && round.transitions().stream().anyMatch(SlotTransition::isDirty)
-                && round.transitions().stream()
-                        .noneMatch(transition -> round.progress().isInProgress(transition.number()))
+        return remain() && round.hasWorkLeft() && !round.hasSlotInProgress()
                 && hasStartedSlotsFor(currentShare());
     }
 
@@ -162,8 +160,9 @@ final class ShareStages implements Stages {
 
     private boolean hasStartedSlotsFor(int percent) {
         return round.progress().started() >= Stage.ofShare(percent, round.policy().slots()).slots()
-                || round.transitions().stream()
-                        .allMatch(transition -> !transition.isDirty() || round.progress().started(transition.number()));
+                || (round.nodesToAdd().isEmpty() && round.transitions().stream()
+                        .allMatch(transition -> !transition.isDirty() || transition.isExcluded()
+                                || round.progress().started(transition.number())));
     }
 
     /** Pauses if the policy has no wait, and otherwise passes the stage after the wait and the verdict. */

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.rollback.RollbackTargets;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
@@ -85,7 +86,7 @@ record SlotFallback(RoundContext round, IdSource ids, Plan.Builder plan) {
             slot.setLastInfrastructureTaskId(last.getId());
         }
         plan.create(NewTask.gated(ids, transition.slot().id(), target.get().getNumber(), Optional.of(last)).build());
-        transition.successor().ifPresent(plan::cancel);
+        transition.successor().ifPresent(task -> StopGate.cancelRedundant(state, task, plan));
         return true;
     }
 

@@ -2,6 +2,9 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.stop.Members;
+import dev.mure.manager.planning.stop.StopGate;
+import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
@@ -9,6 +12,7 @@ import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -38,7 +42,22 @@ final class SlotOutcomes {
             Optional<Task> counted = record(transition);
             firstFailed = firstFailed.or(() -> counted);
         }
+        round.givenUp().stream().filter(slot -> round.progress().isInProgress(slot.getSlot()))
+                .forEach(this::settleOnceStopped);
         return firstFailed;
+    }
+
+    /** A slot that was given up keeps its lane until its task has exited. */
+    private void settleOnceStopped(SlotProgress.Builder slot) {
+        List<Task> stopping = round.state().tasksOfSlot(round.service().getId(), slot.getSlot()).stream()
+                .filter(task -> !EffectiveTaskState.isReleased(round.state(), task)).toList();
+        if (stopping.isEmpty()) {
+            round.progress().settle(slot.setGood(true), round.nowMillis(), round.policy());
+            round.progress().recordProgress(round.nowMillis(), round.policy());
+        }
+        stopping.stream().flatMap(task -> TaskStop.of(round.state(), task).stream())
+                .filter(stop -> round.nowMillis() < stop.killAtMillis())
+                .forEach(stop -> extendDeadlines(stop, slot.getSlot()));
     }
 
     private Optional<Task> record(SlotTransition transition) {
@@ -149,7 +168,7 @@ final class SlotOutcomes {
     private void cancelIfGivenUp(SlotTransition transition, SlotProgress.Builder slot) {
         boolean givenUp = slot.getSettledClockMillis() > 0 && !slot.getGood();
         if (givenUp && transition.isDirty() && !transition.serving().isEmpty()) {
-            transition.successor().ifPresent(plan::cancel);
+            transition.successor().ifPresent(task -> StopGate.cancelRedundant(round.state(), task, plan));
         }
     }
 
@@ -224,6 +243,9 @@ final class SlotOutcomes {
         slot.setGood(true);
         round.progress().recordWaitUntil(round.timing().timelineOf(slot, Optional.of(task)).laneFreeAt(),
                 round.policy());
+        if (round.service().hasGlobal() && round.transitions().stream().anyMatch(SlotTransition::isExcluded)) {
+            round.progress().recordWaitUntil(round.progress().rollout().getWatchUntilClockMillis(), round.policy());
+        }
     }
 
     /**

@@ -34,8 +34,8 @@ record SlotStages(RoundContext round) implements Stages {
             return;
         }
         round.progress().requeueStarted();
-        if (policyStageFor(round.active().total()).isPresent()) {
-            RolloutStart.resume(rollout, round.policy(), round.nowMillis()).setSlotsTotal(round.active().total());
+        if (policyStageFor(round.policy().slots()).isPresent()) {
+            RolloutStart.resume(rollout, round.policy(), round.nowMillis()).setSlotsTotal(round.policy().slots());
         } else {
             RolloutTransitions.pause(rollout, rollout.getPauseCause(), describeLackOfReplicas(rollout.getPauseCause()),
                     RolloutStates.pausedAt(rollout.buildPartial()).orElseThrow());
@@ -43,7 +43,7 @@ record SlotStages(RoundContext round) implements Stages {
     }
 
     private boolean hasUpdatedSlot() {
-        return !round.active().finished().isEmpty() || round.transitions().stream()
+        return !round.active().finished().isEmpty() || !round.givenUp().isEmpty() || round.transitions().stream()
                 .anyMatch(transition -> !transition.isDirty() || round.progress().started(transition.number()));
     }
 
@@ -57,9 +57,7 @@ record SlotStages(RoundContext round) implements Stages {
     public boolean isReached() {
         return nextStage().filter(next -> next.percent() == 0 && round.progress().started() >= next.slots())
                 .isPresent()
-                && round.transitions().stream()
-                        .noneMatch(transition -> round.progress().isInProgress(transition.number()))
-                && round.transitions().stream().anyMatch(SlotTransition::isDirty);
+                && !round.hasSlotInProgress() && round.hasWorkLeft();
     }
 
     @Override

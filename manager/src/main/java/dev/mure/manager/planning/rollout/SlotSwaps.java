@@ -6,14 +6,18 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.start.NewTask;
 import dev.mure.manager.planning.start.StartGate;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Node;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -45,21 +49,46 @@ final class SlotSwaps {
      * immediately, so one that waits for its predecessor never starts.
      */
     void start(SlotTransition transition) {
+        boolean withoutNode = !round.progress().hadNodeInTurn(transition.number())
+                && !PassedSlots.hasNode(round.state(), transition.slot());
         SlotProgress.Builder slot =
                 round.progress().start(transition.number(), round.nowMillis(),
-                        round.policy().slotDeadline(transition, round.nowMillis()));
+                        round.policy().slotDeadline(transition, round.nowMillis())).setWithoutNode(withoutNode);
+        if (transition.isExcluded()) {
+            slot.setExcluded(true).setOrder(UpdateConfig.Order.STOP_FIRST);
+            return;
+        }
         order.decide(transition, slot);
         fallback.track(transition, slot);
+        prepare(transition);
+    }
+
+    /** Gives the slot its new task, and shuts down the old ones that do not serve. That is all that a passed slot gets. */
+    void prepare(SlotTransition transition) {
         if (transition.successor().isEmpty()) {
             createTask(transition);
         }
-        StopGate.stopIdleTasks(transition, plan);
+        SwapGate.stopIdleTasks(transition, transition.oldTasks().stream(), plan);
+    }
+
+    /** Starts a new slot of a global service on each node. */
+    void add(List<Node> nodes) {
+        if (nodes.isEmpty()) {
+            return;
+        }
+        for (Task task : new GlobalPlacement(round.state(), round.service()).firstTasks(ids, nodes,
+                _ -> round.service().getRevision())) {
+            round.progress().start(task.getSlot(), round.nowMillis(), round.policy().startDeadline(round.nowMillis()))
+                    .setOrder(UpdateConfig.Order.STOP_FIRST).setWithoutNode(true).clearExcluded();
+            plan.create(task);
+        }
     }
 
     /** Takes back the lane of a slot whose old task still serves. A new task stays only if it has not been started. */
     void requeue(SlotTransition transition) {
         round.progress().requeue(transition.number());
-        transition.successor().filter(_ -> transition.runsAlongside()).ifPresent(plan::cancel);
+        transition.successor().filter(_ -> transition.runsAlongside())
+                .ifPresent(task -> StopGate.cancelRedundant(round.state(), task, plan));
     }
 
     void createTask(SlotTransition transition) {
@@ -80,15 +109,22 @@ final class SlotSwaps {
                         .flatMap(transition -> transition.slot().desiredTasks().stream()).toList(), round.nowMillis());
     }
 
-    /** Advances the started slots. Their old tasks stop only through the {@link StopGate}. */
-    void advance(ShareStages shares, Probation probation) {
-        StopGate stops = new StopGate(round, shares, probation, startGate);
+    /** Advances the started slots. Their old tasks stop only through the {@link SwapGate}. */
+    void advance(ShareStages shares, Probation probation, UpdateHolds holds) {
+        SwapGate stops = new SwapGate(round, shares, probation, holds);
         SurgeGate surges = new SurgeGate(round, startGate);
         for (SlotTransition transition : round.transitions()) {
             if (!round.progress().started(transition.number())) {
                 continue;
             }
             SlotProgress.Builder slot = round.progress().find(transition.number()).orElseThrow();
+            if (transition.isExcluded()) {
+                wakeAt(stops.reopensAt(transition));
+                if (round.progress().isInProgress(transition.number())) {
+                    stops.finish(transition, plan);
+                }
+                continue;
+            }
             fallback.track(transition, slot);
             if (fallback.refill(transition, slot)
                     || (transition.successor().isEmpty() && SlotFallback.isPending(transition, slot))) {
@@ -99,7 +135,7 @@ final class SlotSwaps {
             } else if (transition.awaitsSurge(slot)) {
                 surge(transition, slot, surges, shares.retainsOldTask(transition.number()));
             } else if (transition.isStartFirst(slot)) {
-                stops.stopAfterSurge(transition, plan);
+                stops.finish(transition, plan);
             } else if (transition.isDirty()) {
                 swap(transition, slot, stops);
             } else if (round.progress().isInProgress(transition.number())) {
@@ -130,7 +166,7 @@ final class SlotSwaps {
     }
 
     /** Performs a stop-first swap if possible. */
-    private void swap(SlotTransition transition, SlotProgress.Builder slot, StopGate gate) {
+    private void swap(SlotTransition transition, SlotProgress.Builder slot, SwapGate gate) {
         wakeAt(gate.reopensAt(transition));
         if (gate.stopForSwap(transition, plan) && !transition.serving().isEmpty()) {
             slot.setDeadlineClockMillis(round.policy().slotDeadline(transition, round.nowMillis()));
@@ -148,7 +184,11 @@ final class SlotSwaps {
                 order.fallbackReason(transition).or(() -> InPlaceUpdates.stopFirstReason(successor));
         if (!retainsOldTask && stopFirst.isPresent()) {
             slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(stopFirst.get());
-            plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);
+            if (TaskStates.mayRun(successor)) {
+                StopGate.cancelRedundant(round.state(), successor, plan);
+            } else {
+                plan.cancel(successor, TaskState.TASK_STATE_REMOVE);
+            }
             if (round.progress().isAdvancing()) {
                 createTask(transition);
             }
@@ -174,7 +214,7 @@ final class SlotSwaps {
     void cancelPreparedTasks() {
         for (SlotTransition transition : round.transitions()) {
             if (transition.isDirty() && transition.preparedAhead().isPresent()) {
-                plan.setDesiredState(transition.preparedAhead().get(), TaskState.TASK_STATE_REMOVE);
+                plan.cancel(transition.preparedAhead().get());
             } else {
                 cancelIfNotStarted(transition);
             }
@@ -196,7 +236,7 @@ final class SlotSwaps {
         if (transition.isDirty() && !round.progress().started(transition.number()) && !transition.isLost()) {
             transition.successor()
                     .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY)
-                    .ifPresent(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
+                    .ifPresent(plan::cancel);
         }
     }
 

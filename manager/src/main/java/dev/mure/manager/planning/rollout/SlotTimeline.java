@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.stop.StopWaits;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;

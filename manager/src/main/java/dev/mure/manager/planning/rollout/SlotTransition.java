@@ -5,6 +5,7 @@ import dev.mure.manager.planning.scheduler.InPlaceUpdates;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.TaskPolicies;
+import dev.mure.manager.planning.stop.VictimRank;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A slot's progress toward the current revision. The values are computed once, because many rules of a step need
@@ -37,12 +39,16 @@ final class SlotTransition {
     private final List<Task> superfluous;
     private final Optional<Task> successor;
     private final List<Task> serving;
+    private final boolean excluded;
     private final boolean dirty;
     private final boolean running;
     private final Optional<Task> oldPrimary;
+    private @Nullable VictimRank victimRank;
 
-    private SlotTransition(ClusterState state, CurrentSpec target, Slot slot, boolean rolloutInProgress) {
+    private SlotTransition(ClusterState state, CurrentSpec target, Slot slot, boolean excluded,
+            boolean rolloutInProgress) {
         this.state = state;
+        this.excluded = excluded;
         this.slot = slot;
         List<Task> desired = slot.desiredTasks();
         superfluous = desired.size() < 2 ? List.of() : superfluous(state, target, desired, rolloutInProgress);
@@ -85,7 +91,7 @@ final class SlotTransition {
         return select(state, service, slots, true);
     }
 
-    /** Returns the slots that cannot be updated because they must wait for their node. */
+    /** Returns the slots that cannot be updated because they must wait for their node, or have to leave it. */
     static List<SlotTransition> waitingForNode(ClusterState state, Service service, List<Slot> slots) {
         return service.hasGlobal() ? select(state, service, slots, false) : List.of();
     }
@@ -94,10 +100,17 @@ final class SlotTransition {
             boolean updatable) {
         CurrentSpec target = new CurrentSpec(state, service);
         boolean rolloutInProgress = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent();
-        return slots.stream()
-                .filter(slot -> isUpdatable(state, target, slot) == updatable)
-                .map(slot -> new SlotTransition(state, target, slot, rolloutInProgress))
-                .toList();
+        Optional<GlobalPlacement> placement = service.hasGlobal() && !slots.isEmpty()
+                ? Optional.of(new GlobalPlacement(state, service))
+                : Optional.empty();
+        List<SlotTransition> selected = new ArrayList<>();
+        for (Slot slot : slots) {
+            boolean excluded = placement.filter(global -> global.excludes(slot)).isPresent();
+            if (updatable == (excluded ? placement.get().isLeftToRollout(slot) : isUpdatable(state, target, slot))) {
+                selected.add(new SlotTransition(state, target, slot, excluded, rolloutInProgress));
+            }
+        }
+        return selected;
     }
 
     /**
@@ -197,6 +210,11 @@ final class SlotTransition {
         return dirty;
     }
 
+    /** True if the rollout gives up the node of this global slot, which then gets no new task. */
+    boolean isExcluded() {
+        return excluded;
+    }
+
     /** Returns the new task, if one is starting or running. */
     Optional<Task> successor() {
         return successor;
@@ -238,6 +256,13 @@ final class SlotTransition {
     /** True if all old tasks are lost, so it is unknown whether any of them still runs. */
     boolean isLost() {
         return oldTasks.stream().allMatch(task -> EffectiveTaskState.isLost(state, task));
+    }
+
+    VictimRank victimRank() {
+        if (victimRank == null) {
+            victimRank = VictimRank.of(state, slot);
+        }
+        return victimRank;
     }
 
     /** True if a task of the slot is observed running. One that is kept although it is unhealthy does not count. */
@@ -327,10 +352,10 @@ final class SlotTransition {
      * stopping, so the new task can start as soon as the old one has terminated.
      */
     boolean isReadyToSwap() {
-        return isPrepared() && hasNoLeftoverTasks();
+        return excluded || (isPrepared() && hasNoLeftoverTasks());
     }
 
-    boolean isPrepared() {
+    private boolean isPrepared() {
         return successor.filter(task -> !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY))
                 .isPresent();
     }

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.service.Shares;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.Share;

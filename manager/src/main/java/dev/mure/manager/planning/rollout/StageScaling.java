@@ -87,7 +87,9 @@ public final class StageScaling {
         if (update.isEmpty()) {
             return Optional.empty();
         }
-        int replicas = service.getReplicated().getReplicas();
+        // A global service asks before it adds a slot.
+        int replicas =
+                service.hasGlobal() ? Slot.count(state, service.getId()) + 1 : service.getReplicated().getReplicas();
         return Stage.upcoming(update.get(), update.get().getPolicy(), replicas).stream()
                 .filter(stage -> stage.cause() != PauseCause.PAUSE_CAUSE_STEP)
                 .filter(stage -> stage.holdsUp(replicas) || RolloutStates.isPaused(update.get()))

@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A rule that keeps a slot of a rollout from replacing its old task. */
-public sealed interface SwapWait permits StopGate.Rule, SurgeGate.Rule {
+public sealed interface SwapWait permits SwapGate.Rule, SurgeGate.Rule {
 
     /** Returns the rule that the planner would now find for each outdated slot that waits, by slot number. */
     static Map<Integer, SwapWait> bySlot(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         RoundContext round = RoundContext.of(state, service, rollout, nowMillis);
-        StartGate startGate = new StartGate(state);
-        StopGate stops = new StopGate(round, new ShareStages(round), round.timing().probation(), startGate);
-        SurgeGate surges = new SurgeGate(round, startGate);
+        SwapGate stops =
+                new SwapGate(round, new ShareStages(round), round.timing().probation(), new UpdateHolds(round));
+        SurgeGate surges = new SurgeGate(round, new StartGate(state));
         Map<Integer, SwapWait> waits = new HashMap<>();
         for (SlotTransition transition : round.transitions()) {
             if (transition.isDirty()) {

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import com.google.protobuf.Duration;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.DisruptionBudget;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.spec.ShutdownDelay;

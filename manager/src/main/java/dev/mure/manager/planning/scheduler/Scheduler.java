@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -86,6 +87,12 @@ public final class Scheduler implements Planner {
         return ranking.place(task).isPresent()
                 ? Optional.empty()
                 : Optional.of(UnschedulableReasons.noSuitableNode(ranking.rejectedNodes(task)));
+    }
+
+    /** Returns a test for pending tasks that no node accepts. Each task that passes takes its capacity from the next. */
+    public static Predicate<Task> rejects(ClusterState state, long nowMillis) {
+        NodeRanking ranking = new NodeRanking(state, nowMillis);
+        return task -> ranking.place(task).isEmpty();
     }
 
     private Plan placeAll(ClusterState state, long nowMillis) {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.service;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
@@ -9,6 +10,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
@@ -35,11 +37,19 @@ public final class RolloutStates {
     }
 
     /**
-     * True if failed tasks and verdicts trigger the failure action. They do during a planned pause, but not after a user
+     * True if failed tasks and verdicts trigger the failure action. They do during a planned pause or a hold, but not after a user
      * or a failure has paused the rollout.
      */
     public static boolean isMonitored(Rollout rollout) {
-        return isInProgress(rollout) || isPausedAtStage(rollout);
+        return isInProgress(rollout) || isPausedAtStage(rollout) || isOnHold(rollout);
+    }
+
+    /** True if the update has paused because going on may do harm, which is not the release's fault. */
+    public static boolean isOnHold(RolloutOrBuilder rollout) {
+        return switch (rollout.getPauseCause()) {
+            case PAUSE_CAUSE_HOOK_FAILED, PAUSE_CAUSE_NO_PRIMARY, PAUSE_CAUSE_NODE_LOST -> true;
+            default -> false;
+        };
     }
 
     /** True if the rollout waits at its canary or at another stage of its policy. */
@@ -73,7 +83,7 @@ public final class RolloutStates {
     }
 
     /** True if the rollout is a rollback to an older revision. */
-    public static boolean isRollback(Rollout rollout) {
+    public static boolean isRollback(RolloutOrBuilder rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->
                     true;
@@ -114,6 +124,12 @@ public final class RolloutStates {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_PAUSED -> true;
             default -> false;
         };
+    }
+
+    /** True if the service's rollout updates the task's slot start-first. */
+    public static boolean startsFirst(ClusterState state, Task task) {
+        return state.rollout(task.getServiceId()).flatMap(rollout -> progressOf(rollout, task.getSlot()))
+                .filter(slot -> slot.getOrder() == UpdateConfig.Order.START_FIRST).isPresent();
     }
 
     /** Returns a slot's progress. Uses binary search, because the entries are sorted and may number thousands. */

@@ -137,6 +137,11 @@ public final class EffectiveTaskState {
                 .orElseGet(RestartPolicy::getDefaultInstance);
     }
 
+    /** True if the scheduler has tried the task, and found no node. */
+    public static boolean isUnschedulable(Task task) {
+        return isUnassigned(task) && !task.getStatus().getError().isEmpty();
+    }
+
     public static boolean isUnassigned(Task task) {
         return task.getNodeId().isEmpty();
     }

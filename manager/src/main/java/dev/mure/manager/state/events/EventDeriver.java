@@ -44,7 +44,7 @@ import java.util.TreeMap;
 
 /**
  * Derives user-visible events from the difference between two states. Mure's internal bookkeeping produces no
- * events. Neither do task-level changes, which are too numerous, except kills, a user's restart of a slot, and the
+ * events. Neither do task-level changes, which are too numerous, except planned stops, kills, a user's restart of a slot, and the
  * failures that a planner has selected.
  *
  * @param author the user who caused the change; empty if no user requested it
@@ -82,6 +82,9 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofFailedTasks).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofDepartures(service))));
+        PlannedStops.between(before, after, delta.tasks()).forEach(
+                tasks -> after.service(tasks.getFirst().getServiceId())
+                        .ifPresent(service -> events.add(ofStops(service, tasks))));
         HookFailures.between(before, after, delta.tasks()).forEach(
                 (id, tasks) -> after.service(id).ifPresent(service -> events.add(ofFailedHooks(service, tasks))));
         TaskKills.between(before, after, delta.tasks())
@@ -211,6 +214,12 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             attributes.put("logs", "mure service logs " + service.getName());
         }
         return Optional.of(event("service", TaskFailures.EVENT_ACTION, service.getId(), attributes));
+    }
+
+    private Event ofStops(Service service, List<Task> tasks) {
+        Map<String, String> attributes = taskAttributes(service, tasks.getFirst(), tasks.size());
+        attributes.put("cause", DockerText.of(tasks.getFirst().getDesired().getStopCause()));
+        return event("service", PlannedStops.EVENT_ACTION, service.getId(), attributes);
     }
 
     /** A removed service has this event too, because nothing else remains of its tasks. */

@@ -34,6 +34,7 @@ import dev.mure.v1.SetRunTimer;
 import dev.mure.v1.SetScheduleStatus;
 import dev.mure.v1.SetVirtualIps;
 import dev.mure.v1.SettledRoutes;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskOrBuilder;
 import dev.mure.v1.TaskState;
@@ -371,10 +372,12 @@ final class Mutations {
                     }
                     // Removing a task that is stopping does not begin its grace period again.
                     boolean isStopping = TaskStates.isTerminal(task.getDesired().getState());
+                    boolean keepsCause = task.getDesired().getStopCause() != StopCause.STOP_CAUSE_UNSPECIFIED;
                     return task.setDesired(DesiredState.newBuilder()
                             .setClockMillis(isStopping ? task.getDesired().getClockMillis() : draft.clockMillis())
                             .setState(set.getState())
                             .setStartAfterStopOf(set.getStartAfterStopOf())
+                            .setStopCause(keepsCause ? task.getDesired().getStopCause() : set.getStopCause())
                             .setVersion(draft.index()));
                 });
     }

@@ -107,6 +107,11 @@ public final class TaskStates {
         return occupiesNode(task) && isDesired(task);
     }
 
+    /** True if the task's agent is allowed to run it, and has not reported its end. Its node may be down. */
+    public static boolean mayRun(Task task) {
+        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && occupiesNode(task);
+    }
+
     /** True if every node forwards traffic to the tasks of a service with this endpoint. */
     public static boolean hasIngress(EndpointSpec endpoint) {
         return endpoint.getPortsCount() > 0 || endpoint.getDomainsCount() > 0;

@@ -74,6 +74,32 @@ class VolumeMoveTest {
     }
 
     @Test
+    void stopsItsReplicasTogetherOnceNoOtherSlotIsDown() throws Exception {
+        web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder().setShareVolumes(true))).scale(2)
+                .maxUnavailable(1).settleFor(6_000);
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED);
+
+        assertThat(web.stops()).containsExactly("n1 move +1");
+    }
+
+    @Test
+    void waitsWhileAnotherSlotUsesUpAnExplicitBudget() throws Exception {
+        web.update(spec -> {
+            spec.getPlacementBuilder().setMaxReplicas(1);
+            return spec;
+        }).scale(2).settleFor(30_000).maxUnavailable(1).observe(2, TaskState.TASK_STATE_FAILED);
+        String target = web.newest(2).getNodeId().equals("n2") ? "n3" : "n2";
+        cluster.request(MoveVolumeRequest.newBuilder().setNode(target).setFrom("n1")).report(VolumeResult.newBuilder());
+        web.advance(3_600_000);
+        assertThat(cluster.move().getPhase()).isEqualTo(Phase.COPYING);
+        assertThat(cluster.move().getMessage()).startsWith("max-unavailable allows no further task of web to stop");
+
+        web.settle();
+        cluster.runUntil(Phase.COMPLETED);
+        assertThat(web.stops()).endsWith("n1 move");
+    }
+
+    @Test
     void tellsAStartThatFailsFromOneThatTakesTime() throws Exception {
         cluster.moveTo("n2").runUntil(Phase.COMPLETED);
         NamedObject move = VolumeMoves.all(web.state()).getLast();

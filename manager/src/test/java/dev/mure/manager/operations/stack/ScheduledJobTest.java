@@ -440,7 +440,7 @@ class ScheduledJobTest {
                 .decide(stack.state(), cluster.now()).mutations();
 
         assertThat(Forecast.of(stack.state(), job().getId(), update, cluster.now(), () -> true))
-                .isEqualTo(new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
+                .isEqualTo(new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), "", 0, 0, 0));
         assertThat(UpdateDifferences.WITHOUT_VALUES.asLines(stack.state(), job(), spec, update))
                 .contains("schedule: 0 * * * * -> 5 * * * *");
     }

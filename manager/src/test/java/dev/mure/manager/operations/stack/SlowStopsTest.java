@@ -64,7 +64,7 @@ class SlowStopsTest {
         members(4).deploySuccessfully();
         assertThat(members(2).deploy().getChangesList()).filteredOn(StackChange::hasRemovedSlots)
                 .map(change -> SlotsText.format(change.getRemovedSlots()))
-                .containsExactly("slots 4, 3 (1 at a time)");
+                .containsExactly("slots 4, 3 (scale-down, 1 at a time)");
         for (int slot : List.of(4, 3)) {
             pass(20);
             assertThat(stopping()).map(Task::getSlot).containsExactly(slot);
@@ -80,7 +80,7 @@ class SlowStopsTest {
         members(4).deploySuccessfully();
         assertThat(shop.rollBack().getStepsList()).singleElement().satisfies(step -> {
             assertThat(step.getDifferencesList()).containsExactly("replicas: 4 -> 2");
-            assertThat(SlotsText.format(step.getRemovedSlots())).isEqualTo("slots 4, 3 (1 at a time)");
+            assertThat(SlotsText.format(step.getRemovedSlots())).isEqualTo("slots 4, 3 (scale-down, 1 at a time)");
         });
     }
 

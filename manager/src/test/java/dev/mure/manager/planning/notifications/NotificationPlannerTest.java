@@ -76,7 +76,8 @@ class NotificationPlannerTest {
         cluster.shutDownWith(cluster.oldest(1), killed.build());
 
         assertThat(notified.run(600)).isEmpty();
-        assertThat(cluster.events()).filteredOn(event -> event.getAction().startsWith("task-")).singleElement()
+        assertThat(cluster.events()).filteredOn(event -> event.getAction().matches("task-(failed|killed)"))
+                .singleElement()
                 .asString().contains("task-killed", "--stop-grace-period");
     }
 

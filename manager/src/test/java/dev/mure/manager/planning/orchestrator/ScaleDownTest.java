@@ -88,27 +88,27 @@ class ScaleDownTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            volume    | 1 | 3 | 5 4       | slots 5, 4 (1 at a time)
-            directory | 1 | 3 | 5 4       | slots 5, 4 (1 at a time)
-            hostname  | 1 | 3 | 5 4       | slots 5, 4 (1 at a time)
-            variable  | 1 | 3 | 5 4       | slots 5, 4 (1 at a time)
-            volume    | 2 | 2 | 4+5 3     | slots 5, 4, 3 (2 at a time)
-            volume    | 1 | 4 | 5         | slot 5
-            volume    | 0 | 3 | 4+5       | slots 5, 4
-            volume    | 1 | 0 | 1+2+3+4+5 | slots 5, 4, 3, 2, 1
-            hostname  | 0 | 3 | 2+3       | slots 3, 2
-            variable  | 0 | 3 | 2+3       | slots 3, 2
-            none      | 1 | 3 | 2+3       | slots 3, 2
+            volume    | 1 | 3 | 5 4       | slots 5, 4 (scale-down, 1 at a time)
+            directory | 1 | 3 | 5 4       | slots 5, 4 (scale-down, 1 at a time)
+            hostname  | 1 | 3 | 5 4       | slots 5, 4 (scale-down, 1 at a time)
+            variable  | 1 | 3 | 5 4       | slots 5, 4 (scale-down, 1 at a time)
+            volume    | 2 | 2 | 4+5 3     | slots 5, 4, 3 (scale-down, 2 at a time)
+            volume    | 1 | 4 | 5         | slot 5 (scale-down)
+            volume    | 0 | 3 | 4+5       | slots 5, 4 (scale-down)
+            volume    | 1 | 0 | 1+2+3+4+5 | slots 5, 4, 3, 2, 1 (scale-down)
+            hostname  | 0 | 3 | 2+3       | slots 3, 2 (scale-down)
+            variable  | 0 | 3 | 2+3       | slots 3, 2 (scale-down)
+            none      | 1 | 3 | 2+3       | slots 3, 2 (scale-down)
             """)
     void removesTheSlotsThatThePlanNames(String identity, int maxUnavailable, int replicas, String waves, String plan) {
         Scenario web = grown(Scenario.nodes(1), identity, maxUnavailable);
         Service.Builder scaled = web.service().toBuilder();
         scaled.getReplicatedBuilder().setReplicas(replicas);
-        assertThat(new ScaleDown(web.state(), scaled.build()).plan().map(SlotsText::format)).contains(plan);
+        assertThat(new SurplusSlots(web.state(), scaled.build()).plan().map(SlotsText::format)).contains(plan);
 
         assertThat(finishStops(web.scale(replicas))).isEqualTo(waves);
         assertThat(slots(web)).hasSize(replicas);
-        assertThat(new ScaleDown(web.state(), web.service()).plan()).isEmpty();
+        assertThat(new SurplusSlots(web.state(), web.service()).plan()).isEmpty();
     }
 
     /** Slots 1 to 3 share a node, and 4 and 5 have one each, so the spread alone would remove 3 and 2. */
@@ -142,13 +142,26 @@ class ScaleDownTest {
         assertThat(slots(web).stream().map(String::valueOf).collect(Collectors.joining(" "))).isEqualTo(remaining);
     }
 
+    @ParameterizedTest
+    @CsvSource({"5, true", "4, true", "3, false"})
+    void thePlanOfMembersSaysIfThePrimaryLeaves(int primary, boolean leaves) {
+        Scenario web = members(1).update(task -> task.addPrimaryCommand("leads"));
+        web.reportContainer(web.oldest(primary), container -> container.setPrimary(true));
+        Service.Builder scaled = web.service().toBuilder();
+        scaled.getReplicatedBuilder().setReplicas(3);
+
+        assertThat(new SurplusSlots(web.state(), scaled.build()).plan().map(SlotsText::format))
+                .contains("slots 5, 4 (scale-down, 1 at a time" + (leaves ? ", includes the primary)" : ")"));
+    }
+
     @Test
     void aPlanNamesTheSlotsOfAJob() {
         Scenario job = Scenario.nodes(1).createJob("job:1", 3, 3, RestartPolicy.Condition.NONE).settle()
                 .observe(3, TaskState.TASK_STATE_COMPLETE);
         Service.Builder scaled = job.service().toBuilder();
         scaled.getReplicatedBuilder().setReplicas(2);
-        assertThat(new ScaleDown(job.state(), scaled.build()).plan().map(SlotsText::format)).contains("slot 2");
+        assertThat(new SurplusSlots(job.state(), scaled.build()).plan().map(SlotsText::format))
+                .contains("slot 2 (scale-down)");
         assertThat(slots(job.scale(2))).containsExactly(1, 3);
     }
 
@@ -156,8 +169,8 @@ class ScaleDownTest {
     void aPlanCountsTheSlotsThatItDoesNotName() {
         Scenario web = Scenario.nodes(1).create("web:1", 103);
         Service stopped = web.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(0)).build();
-        assertThat(SlotsText.format(new ScaleDown(web.state(), stopped).plan().orElseThrow()))
-                .startsWith("slots 103, 102, ").endsWith(", 5, 4 and 3 more");
+        assertThat(SlotsText.format(new SurplusSlots(web.state(), stopped).plan().orElseThrow()))
+                .startsWith("slots 103, 102, ").endsWith(", 5, 4 and 3 more (scale-down)");
     }
 
     @ParameterizedTest

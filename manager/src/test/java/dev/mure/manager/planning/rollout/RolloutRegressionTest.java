@@ -146,7 +146,7 @@ class RolloutRegressionTest {
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
         web.nodeDown(web.oldest(1).getNodeId());
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).contains(1);
-        web.settleFor(6_000).advance(60_000).nodeUp(web.oldest(1).getNodeId());
+        web.resume().settleFor(6_000).advance(60_000).nodeUp(web.oldest(1).getNodeId());
         assertThat(web.update()).doesNotStartWith("paused");
         web.settleFor(10_000);
         assertThat(web.countRunning("v2")).isEqualTo(3);

@@ -55,6 +55,7 @@ function describeService(action, values) {
   const { 'problem.new': problem, 'updatestate.new': state, 'run.number': run } = values;
   if (action === 'task-failed') return describeEndedTasks('failed', values);
   if (action === 'task-killed') return describeEndedTasks('killed', values);
+  if (action === 'task-stop') return [`stopped a task on ${values['task.node']}`, `cause: ${values.cause}`];
   if (action === 'hook-failed') return [`had a failed stop hook on ${values['task.node']}`, values['task.hook']];
   if (values['run.result']) return [`failed its run ${run}`, values['run.error']];
   if (problem === 'none') return ['is no longer failing requests', `revision ${values.revision} has recovered or stopped`];

@@ -177,6 +177,9 @@ const PAUSE_LABELS = {
   PAUSE_CAUSE_CANARY: 'is waiting for you at its canary',
   PAUSE_CAUSE_STAGE: 'is waiting for you after a stage',
   PAUSE_CAUSE_STEP: 'is waiting for you after a step',
+  PAUSE_CAUSE_HOOK_FAILED: 'is waiting for you after a failed stop hook',
+  PAUSE_CAUSE_NO_PRIMARY: 'is waiting for a primary',
+  PAUSE_CAUSE_NODE_LOST: 'is waiting for you after losing a node',
 };
 
 /** Returns the phrase that follows a rollout's image in a stage by share. @param {v1.RolloutSummaryJson} rollout */

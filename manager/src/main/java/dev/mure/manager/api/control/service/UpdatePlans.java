@@ -16,7 +16,7 @@ import dev.mure.manager.operations.token.ServiceTokens;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.orchestrator.OutdatedSlots;
-import dev.mure.manager.planning.orchestrator.ScaleDown;
+import dev.mure.manager.planning.orchestrator.SurplusSlots;
 import dev.mure.manager.planning.stack.steps.StepEvaluator;
 import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.storage.location.VolumeClient;
@@ -165,12 +165,15 @@ final class UpdatePlans {
                 .setSlotsLeftOut(forecast.slotsOmitted())
                 .setSlotsStaying(forecast.slotsAfterPause())
                 .setIndex(state.index());
+        if (!forecast.passedSlots().isEmpty()) {
+            plan.addWarnings(forecast.passedSlots() + ": the other slots would be replaced all the same");
+        }
         ClusterState after = NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis());
         Service service = after.service(serviceId).orElseThrow();
         Releases.change(state, after, service.getName()).ifPresent(plan::setRelease);
         List<MountClass> classes = VolumeClient.changed(after, service).mountClasses(after);
         plan.addAllMountClasses(classes).addAllExclusiveMounts(MountClasses.exclusiveTargets(classes));
-        new ScaleDown(after, service).plan().ifPresent(plan::setRemovedSlots);
+        new SurplusSlots(after, service).plan().ifPresent(plan::setRemovedSlots);
         after.currentRevision(service).ifPresent(revision -> plan
                 .setImage(revision.getTask().getContainer().getImage())
                 .setResultingRelease(Releases.of(after, revision)));

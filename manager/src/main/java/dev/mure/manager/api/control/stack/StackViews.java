@@ -8,6 +8,7 @@ import dev.mure.manager.operations.stack.JobWarnings;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.operations.stack.StackRollbacks;
 import dev.mure.manager.planning.certificates.DomainUrls;
+import dev.mure.manager.planning.explain.model.PassedSlotText;
 import dev.mure.manager.planning.explain.progress.LostTimes;
 import dev.mure.manager.planning.explain.progress.RolloutViews;
 import dev.mure.manager.planning.explain.releases.DowngradeAdvice;
@@ -28,7 +29,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ServiceMessage;
 import dev.mure.v1.Domain;
 import dev.mure.v1.ListStackDeploymentsResponse;
-import dev.mure.v1.LostTime;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Rollout;
@@ -154,7 +154,10 @@ public final class StackViews {
     private StackServiceView.Builder stepView(StackRollout rollout, StackStep step) {
         StackServiceView.Builder view = viewWithCounts(step.getServiceName());
         verdict(step).ifPresent(view::setVerdict);
-        lostTime(rollout, step).ifPresent(view::setLostTime);
+        rolloutOf(rollout, step).ifPresent(update -> {
+            LostTimes.of(state, update).ifPresent(view::setLostTime);
+            view.setPassedSlots(PassedSlotText.of(state, update));
+        });
         state.serviceByName(step.getServiceName()).filter(_ -> step.getTouched())
                 .flatMap(changed -> ServingRecords.currentFailure(state, changed))
                 .ifPresent(view::setFailedRequests);
@@ -190,10 +193,9 @@ public final class StackViews {
                 .map(Rollout::getVerdict);
     }
 
-    private Optional<LostTime> lostTime(StackRollout deployment, StackStep step) {
+    private Optional<Rollout> rolloutOf(StackRollout deployment, StackStep step) {
         return state.serviceByName(step.getServiceName()).flatMap(service -> state.rollout(service.getId()))
-                .filter(update -> Timestamps.compare(update.getStartedAt(), deployment.getStartedAt()) >= 0)
-                .flatMap(update -> LostTimes.of(state, update));
+                .filter(update -> Timestamps.compare(update.getStartedAt(), deployment.getStartedAt()) >= 0);
     }
 
     private static String describe(StackStep step, StepWait wait) {

@@ -14,7 +14,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.UpdateConfig;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -79,10 +78,7 @@ public final class PortAdvice {
 
     /** True if a start-first rollout keeps the task from taking over the port of the task that it replaces. */
     private boolean isHeldByOldTask(Task task, List<RejectedNode> taken) {
-        boolean startsFirst = state.rollout(task.getServiceId())
-                .flatMap(rollout -> RolloutStates.progressOf(rollout, task.getSlot()))
-                .filter(slot -> slot.getOrder() == UpdateConfig.Order.START_FIRST).isPresent();
-        return startsFirst && state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+        return RolloutStates.startsFirst(state, task) && state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
                 .filter(old -> TaskStates.occupiesNode(old) && sharePort(old, task))
                 .anyMatch(old -> taken.stream().anyMatch(rejected -> rejected.node().getId().equals(old.getNodeId())));
     }

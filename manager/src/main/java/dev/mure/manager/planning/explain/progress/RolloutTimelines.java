@@ -2,12 +2,12 @@ package dev.mure.manager.planning.explain.progress;
 
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.forecast.RecentStarts;
-import dev.mure.manager.planning.rollout.DisruptionBudget;
 import dev.mure.manager.planning.rollout.SlotPriority;
 import dev.mure.manager.planning.rollout.SlotTimeline;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.DisruptionBudget;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateTime;
 import dev.mure.manager.state.store.TaskStates;

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain.progress;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.explain.model.PassedSlotText;
 import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.releases.FailingDomains;
 import dev.mure.manager.planning.explain.services.PauseText;
@@ -8,8 +9,8 @@ import dev.mure.manager.planning.judging.ServingRecords;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.LaneWait;
 import dev.mure.manager.planning.rollout.SlotTimeline;
-import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.stop.StopWaits;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Rollout;
@@ -60,6 +61,7 @@ public final class RolloutViews {
                 .setRollout(rollout)
                 .setServiceName(service.getName())
                 .setFailedRequests(ServingRecords.currentFailure(state, service).orElse(""))
+                .setPassedSlots(PassedSlotText.of(state, rollout))
                 .setSlots(slots.size())
                 .setDone((int) slots.stream().filter(SlotView::isDone).count())
                 .setInWork((int) slots.stream().filter(SlotView::isInProgress).count())

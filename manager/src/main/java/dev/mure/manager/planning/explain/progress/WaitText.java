@@ -4,12 +4,12 @@ import dev.mure.manager.planning.explain.model.SlotName;
 import dev.mure.manager.planning.explain.services.HealthCheckCauses;
 import dev.mure.manager.planning.explain.services.TaskProblem;
 import dev.mure.manager.planning.rollout.LaneWait;
-import dev.mure.manager.planning.rollout.StopGate;
-import dev.mure.manager.planning.rollout.StopWaits;
 import dev.mure.manager.planning.rollout.SurgeGate;
+import dev.mure.manager.planning.rollout.SwapGate;
 import dev.mure.manager.planning.rollout.SwapWait;
 import dev.mure.manager.planning.start.StartGate;
 import dev.mure.manager.planning.start.StartGate.Decision;
+import dev.mure.manager.planning.stop.StopWaits;
 import dev.mure.manager.planning.storage.location.DataConflict;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
@@ -82,16 +82,25 @@ final class WaitText {
 
     /** Returns the countdown to the next slot; empty for a wait without one, which the other lines explain. */
     static Optional<WaitCondition> nextSlot(LaneWait wait) {
+        if (wait.rule() == LaneWait.Rule.NO_PRIMARY) {
+            return Optional.of(new WaitCondition(Gate.OLD_TASK, "primary-cmd succeeds in no task yet"));
+        }
         Optional<String> words = switch (wait.rule()) {
             case DELAY -> Optional.of("delay");
             case FIRST_BATCH -> Optional.of(FIRST_BATCH);
             case PROBATION -> Optional.of(PROBATION).filter(_ -> wait.untilMillis() > 0);
-            case OTHER_SLOTS, HEALTH_CHECK, STAGE -> Optional.empty();
+            case MONITOR -> Optional.of("monitor");
+            case OTHER_SLOTS, NO_PRIMARY, HEALTH_CHECK, STAGE -> Optional.empty();
         };
         return words.map(text -> new WaitCondition(Gate.DELAY, text, wait.untilMillis(), " until the next slot"));
     }
 
     private WaitCondition inProgress(SlotView slot) {
+        if (slot.progress().filter(SlotProgress::getExcluded).isPresent()) {
+            String prefix = "is on an excluded node, and ";
+            return swapWait(slot.slot().tasks().getLast()).map(wait -> held(Gate.OLD_TASK, prefix, wait))
+                    .orElseGet(() -> new WaitCondition(Gate.OLD_TASK, prefix + "about to stop"));
+        }
         return slot.newTask()
                 .map(task -> inProgress(slot, task))
                 .or(() -> retry(slot))
@@ -112,7 +121,7 @@ final class WaitText {
             case PREPARED -> crashLoop(slot).orElseGet(() -> prepared(task, "is prepared" + onNode + ", "));
             case STARTING -> starting(task, onNode);
             case FAILING_CHECK -> failingCheck(slot).orElseThrow();
-            case FROZEN -> held(Gate.HEALTH_CHECK, "runs" + onNode + ", and ", StopGate.Rule.HEALTH_CHECK);
+            case FROZEN -> held(Gate.HEALTH_CHECK, "runs" + onNode + ", and ", SwapGate.Rule.HEALTH_CHECK);
             case MIN_HEALTHY -> running(slot, onNode, "min-healthy");
             case FIRST_BATCH -> running(slot, onNode, FIRST_BATCH);
             case PROBATION -> running(slot, onNode, PROBATION);
@@ -142,7 +151,7 @@ final class WaitText {
     /** Returns the wait of a slot whose new task has taken over. A share stage has a line of its own. */
     private Optional<WaitCondition> keptOldTask(SlotView slot) {
         return slot.newTask().filter(_ -> slot.retainsOldTask())
-                .flatMap(task -> swapWait(task).filter(wait -> wait != StopGate.Rule.SHARE_STAGE)
+                .flatMap(task -> swapWait(task).filter(wait -> wait != SwapGate.Rule.SHARE_STAGE)
                         .map(wait -> held(Gate.OLD_TASK, "runs on " + nodeName(task.getNodeId()) + ", and ", wait)));
     }
 
@@ -165,21 +174,23 @@ final class WaitText {
         record Text(Rule rule, String words) {}
         String keeps = "keeps its old task ";
         Text text = switch (wait) {
-            case StopGate.Rule.LANE, SurgeGate.Rule.PAUSE ->
+            case SwapGate.Rule.LANE, SurgeGate.Rule.PAUSE ->
                     new Text(Rule.RULE_PAUSE, keeps + "until the rollout continues");
-            case StopGate.Rule.PREPARATION -> new Text(Rule.RULE_UNSPECIFIED, keeps + "until the new one is prepared");
-            case StopGate.Rule.EXTRA_TASK, SurgeGate.Rule.EXTRA_TASK ->
+            case SwapGate.Rule.PREPARATION -> new Text(Rule.RULE_UNSPECIFIED, keeps + "until the new one is prepared");
+            case SwapGate.Rule.EXTRA_TASK, SurgeGate.Rule.EXTRA_TASK ->
                     new Text(Rule.RULE_EXTRA_TASK, "starts when an earlier task of its slot has stopped");
-            case StopGate.Rule.HEALTH_CHECK ->
+            case SwapGate.Rule.HEALTH_CHECK ->
                     new Text(Rule.RULE_HEALTH_CHECK, keeps + "while another new task fails its health check");
-            case StopGate.Rule.SHARE_STAGE -> new Text(Rule.RULE_UNSPECIFIED, keeps + "for its share of the requests");
-            case StopGate.Rule.PROBATION -> new Text(Rule.RULE_PROBATION, keeps + "while " + PROBATION);
-            case StopGate.Rule.DATA -> new Text(Rule.RULE_DATA, keeps + "until its data is free");
-            case StopGate.Rule.PRIMARY ->
+            case SwapGate.Rule.HOLD ->
+                    new Text(Rule.RULE_PAUSE, keeps + "because a stop hook has failed, or no task leads");
+            case SwapGate.Rule.SHARE_STAGE -> new Text(Rule.RULE_UNSPECIFIED, keeps + "for its share of the requests");
+            case SwapGate.Rule.PROBATION -> new Text(Rule.RULE_PROBATION, keeps + "while " + PROBATION);
+            case SwapGate.Rule.DATA -> new Text(Rule.RULE_DATA, keeps + "until its data is free");
+            case SwapGate.Rule.PRIMARY ->
                     new Text(Rule.RULE_PRIMARY, keeps + "until the other slots are done, because it is the primary");
-            case StopGate.Rule.FIRST_BATCH -> new Text(Rule.RULE_FIRST_BATCH, keeps + "while " + FIRST_BATCH);
-            case StopGate.Rule.BUDGET -> new Text(Rule.RULE_BUDGET, keeps + "while too many slots are out of service");
-            case StopGate.Rule.ROLE_QUERY ->
+            case SwapGate.Rule.FIRST_BATCH -> new Text(Rule.RULE_FIRST_BATCH, keeps + "while " + FIRST_BATCH);
+            case SwapGate.Rule.BUDGET -> new Text(Rule.RULE_BUDGET, keeps + "while too many slots are out of service");
+            case SwapGate.Rule.ROLE_QUERY ->
                     new Text(Rule.RULE_ROLE_QUERY, keeps + "until its primary-cmd has run once more");
             case SurgeGate.Rule.LIMIT -> new Text(Rule.RULE_SURGE_LIMIT, "starts when fewer slots run two tasks");
         };

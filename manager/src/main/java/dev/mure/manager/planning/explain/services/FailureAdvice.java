@@ -11,6 +11,8 @@ import dev.mure.manager.planning.explain.network.NetworkCauses;
 import dev.mure.manager.planning.explain.network.PortAdvice;
 import dev.mure.manager.planning.explain.releases.DowngradeAdvice;
 import dev.mure.manager.planning.explain.releases.RepairAdvice;
+import dev.mure.manager.planning.service.CurrentSpec;
+import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellQuoting;
@@ -21,10 +23,12 @@ import dev.mure.v1.ErrorReason;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
 
@@ -55,6 +59,9 @@ public record FailureAdvice(ClusterState state) {
         if (forward.isPresent()) {
             return forward.get();
         }
+        if (lackedRoomToStartFirst(service, rollout)) {
+            return Advice.useAutoOrder(state, service, "its node's place");
+        }
         RepairAdvice repair = new RepairAdvice(state, service);
         if (FailureClassifier.isOutOfMemory(rollout.getFailure())) {
             Advice memory = memoryAdvice(specOf(service, rollout.getToRevision()), service.getName());
@@ -63,6 +70,17 @@ public record FailureAdvice(ClusterState state) {
         }
         return repair.advise(", or update to a fixed image")
                 .orElseGet(() -> Advice.updateImage("update to a fixed image", service));
+    }
+
+    /** True if the failed task found no node, and the limit per node kept it from that of its old task. */
+    private boolean lackedRoomToStartFirst(Service service, Rollout rollout) {
+        RolloutFailure failure = rollout.getFailure();
+        long limit = specOf(service, rollout.getToRevision()).getPlacement().getMaxReplicas();
+        return rollout.getPolicy().getOrder() == UpdateConfig.Order.START_FIRST && failure.getNodeName().isEmpty()
+                && state.tasksOfSlot(service.getId(), failure.getSlot()).stream()
+                        .anyMatch(old -> EffectiveTaskState.mayBeRunning(state, old)
+                                && new CurrentSpec(state, service).isOnEligibleNode(old)
+                                && state.liveTasksByNode(service.getId()).getOrDefault(old.getNodeId(), 0) == limit);
     }
 
     /** Advises on an update that was rolled back, so that the service no longer has the spec that failed. */

@@ -49,6 +49,12 @@ public final class PauseText {
                     "stage: " + healthySlots(rollout)
                             + " slots are done: resume to continue to the next stage, or promote to finish";
             case PAUSE_CAUSE_STEP -> "step: the requested slots are done: step again or resume to continue";
+            case PAUSE_CAUSE_HOOK_FAILED ->
+                    "paused because " + rollout.getFailedHook() + ": check the service, then resume";
+            case PAUSE_CAUSE_NO_PRIMARY ->
+                    "paused until primary-cmd succeeds in a task: correct the command, or resume without a primary";
+            case PAUSE_CAUSE_NODE_LOST ->
+                    rollout.getMessage().replaceFirst("^update ", "") + ": resume unless the release is to blame";
             case PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> "paused: " + rollout.getMessage();
         };
     }

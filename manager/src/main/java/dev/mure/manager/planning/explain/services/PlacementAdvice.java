@@ -15,8 +15,13 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.RequiredNetwork;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
+import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.ExclusiveReplicas;
+import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.planning.task.Eviction;
+import dev.mure.manager.planning.task.Slot;
+import dev.mure.manager.planning.task.SlotId;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -74,13 +79,7 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
                     .orElse(SmallNetworks.ENLARGE);
             case NO_GENERIC_RESOURCE ->
                     capacity.keepReservations(holds, data).orElseGet(() -> adviseOnGenericResource(service, task));
-            case MAX_REPLICAS_REACHED -> !ExclusiveReplicas.commonMounts(state, service,
-                    state.currentRevision(service).orElseGet(Revision::getDefaultInstance)).isEmpty()
-                            ? ADD_NODE
-                            : new Advice("add a node, or allow more replicas per node",
-                                    "mure service update --replicas-max-per-node "
-                                            + (spec(task).getPlacement().getMaxReplicas() + 1) + ' '
-                                            + service.getName());
+            case MAX_REPLICAS_REACHED -> adviseOnLimitPerNode(service, task);
             case PORT_TAKEN -> new PortAdvice(state).forUnschedulable(service, task, suitable);
             case DATA_IN_USE -> AWAIT_REMOVAL;
             case SECOND_WRITER -> new Advice("add a node, or run fewer replicas", ADD_NODE_COMMAND);
@@ -88,6 +87,23 @@ record PlacementAdvice(ClusterState state, UnavailableNodes unavailableNodes) {
             case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
             default -> ADD_NODE;
         };
+    }
+
+    private Advice adviseOnLimitPerNode(Service service, Task task) {
+        if (!ExclusiveReplicas
+                .commonMounts(state, service, state.currentRevision(service).orElseGet(Revision::getDefaultInstance))
+                .isEmpty()) {
+            return ADD_NODE;
+        }
+        // With stop-first, the task would take the place of its slot's old task.
+        if (Slot.of(state, new SlotId(task.getServiceId(), task.getSlot())).tasks().stream()
+                .anyMatch(old -> EffectiveTaskState.mayBeRunning(state, old)
+                        && !Eviction.mustLeaveNode(state, old))
+                && RolloutStates.startsFirst(state, task)) {
+            return Advice.useAutoOrder(state, service, "its node's place");
+        }
+        return new Advice("add a node, or allow more replicas per node", "mure service update --replicas-max-per-node "
+                + (spec(task).getPlacement().getMaxReplicas() + 1) + ' ' + service.getName());
     }
 
     Advice adviseOnGlobalService(ProblemKind problem, Service service) {

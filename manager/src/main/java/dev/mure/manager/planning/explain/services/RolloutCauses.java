@@ -98,6 +98,7 @@ record RolloutCauses(ClusterState state, long nowMillis) {
             case PAUSE_CAUSE_NO_PROGRESS -> ProblemKind.UPDATE_STUCK;
             case PAUSE_CAUSE_CANARY -> ProblemKind.CANARY_WAITS;
             case PAUSE_CAUSE_STAGE -> ProblemKind.STAGE_WAITS;
+            case PAUSE_CAUSE_HOOK_FAILED, PAUSE_CAUSE_NO_PRIMARY, PAUSE_CAUSE_NODE_LOST -> ProblemKind.UPDATE_HELD;
             case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_STEP, PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED ->
                     ProblemKind.UPDATE_PAUSED;
         };
@@ -113,7 +114,14 @@ record RolloutCauses(ClusterState state, long nowMillis) {
                     : new Advice("promote to update the remaining tasks" + abort, "mure rollout promote " + name);
         }
         if (problem != ProblemKind.CANARY_WAITS) {
-            return new Advice("resume" + abort, "mure rollout resume " + name)
+            String check = switch (rollout.getPauseCause()) {
+                case PAUSE_CAUSE_HOOK_FAILED -> "read the hook's output in 'mure service logs " + name + "', then ";
+                case PAUSE_CAUSE_NO_PRIMARY ->
+                        "correct --primary-cmd, or wait for an election; to update without a primary, ";
+                case PAUSE_CAUSE_NODE_LOST -> "find out why the node went down, then ";
+                default -> "";
+            };
+            return new Advice(check + "resume" + abort, "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, service);
         }
         if (service.hasReplicated() && service.getReplicated().getReplicas() == 0) {

@@ -100,7 +100,7 @@ public final class TaskProblem {
             case Decision.ExtraTask _ -> "another task of its slot has to stop first";
             case Decision.Queued _ -> "";
             case Decision.Replace _ -> "";
-            case Decision.Stop _ -> "";
+            case Decision.MayStop _ -> "";
             case Decision.RunningJob _ -> "";
             case Decision.StopsLast _ -> "";
         };

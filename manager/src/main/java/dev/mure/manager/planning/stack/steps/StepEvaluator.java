@@ -8,8 +8,7 @@ import dev.mure.manager.planning.node.NodeGrace;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollback.StackRollbackPlan;
 import dev.mure.manager.planning.rollout.FailureRule;
-import dev.mure.manager.planning.rollout.Members;
-import dev.mure.manager.planning.rollout.StopWaits;
+import dev.mure.manager.planning.rollout.PassedSlots;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.schedule.RunTimers;
 import dev.mure.manager.planning.service.CurrentSpec;
@@ -17,6 +16,8 @@ import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.service.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.steps.StepStatus.Kind;
+import dev.mure.manager.planning.stop.Members;
+import dev.mure.manager.planning.stop.StopWaits;
 import dev.mure.manager.planning.storage.location.MoveFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
@@ -181,8 +182,12 @@ public final class StepEvaluator {
 
     /** True if the step starts no tasks. A change of labels or a scale-down must not be blamed for earlier failures. */
     private static boolean startsNothing(StackStep step, Service service) {
+        return !StackRollbackPlan.startedRun(step, service) && !addsReplicas(step, service);
+    }
+
+    private static boolean addsReplicas(StackStep step, Service service) {
         ServiceSpec before = step.getBefore().getSpec();
-        return !StackRollbackPlan.startedRun(step, service) && service.getReplicated().getReplicas() <= Math
+        return service.getReplicated().getReplicas() > Math
                 .max(before.getReplicated().getReplicas(), before.getReplicatedJob().getTotalCompletions());
     }
 
@@ -218,7 +223,11 @@ public final class StepEvaluator {
         CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> unfinishedSlots = slots.stream()
                 .filter(slot -> !isDone(service, current, slot) && !isWithinNodeGrace(service, slot)).toList();
-        if (!unfinishedSlots.isEmpty()) {
+        // As in a rollout. A new or a larger service has asked for its slots, though.
+        boolean allPassed = (rollback || (step.hasBefore() && !addsReplicas(step, service)))
+                && unfinishedSlots.size() < slots.size()
+                && unfinishedSlots.stream().allMatch(slot -> PassedSlots.waitsForNode(state, service, slot));
+        if (!unfinishedSlots.isEmpty() && !allPassed) {
             return statusOfUnfinished(step, service, slots, unfinishedSlots);
         }
         boolean allSlotsCreated = service.hasGlobal()

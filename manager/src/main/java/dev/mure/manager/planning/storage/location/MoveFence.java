@@ -48,7 +48,7 @@ public final class MoveFence {
 
     /** Returns the move that the task waits for: either the fence holds it back, or no node accepts it meanwhile. */
     public Optional<VolumeMove> awaitedBy(Task task) {
-        boolean unschedulable = EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty();
+        boolean unschedulable = EffectiveTaskState.isUnschedulable(task);
         return movesOf(task).filter(move -> unschedulable || VolumeMoves.isFenced(move)).findFirst();
     }
 

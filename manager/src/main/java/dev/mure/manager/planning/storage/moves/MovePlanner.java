@@ -4,12 +4,16 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Task;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Advances the moves and restores of volumes, and prunes the ones that have ended. It ignores which objects have
@@ -40,10 +44,15 @@ public final class MovePlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         int retained = 0;
+        // Moves share the budgets of their services.
+        Map<String, StopGate> gates = new HashMap<>();
+        Function<String, StopGate> gateOf = serviceId -> gates.computeIfAbsent(serviceId,
+                _ -> new StopGate(state, state.service(serviceId).orElseThrow(), nowMillis));
         for (NamedObject object : VolumeMoves.all(state).reversed()) {
             long expiry = object.getVolumeMove().getEndedClockMillis() + RETENTION_MILLIS;
             if (VolumeMoves.isActive(object.getVolumeMove())) {
-                new MoveRound(state, object, ids, placement, nowMillis, plan).run();
+                new MoveRound(state, object, new MoveTasks(state, object.getVolumeMove(), ids, gateOf, plan), placement,
+                        nowMillis, plan).run();
             } else if (nowMillis >= expiry || retained == MAX_RETAINED) {
                 plan.removeObject(object.getId());
             } else {

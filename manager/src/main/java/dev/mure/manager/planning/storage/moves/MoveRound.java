@@ -8,7 +8,6 @@ import dev.mure.manager.planning.storage.location.VolumeMoves;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.TaskStop;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
@@ -34,12 +33,12 @@ final class MoveRound {
     private final long nowMillis;
     private final Plan.Builder plan;
 
-    MoveRound(ClusterState state, NamedObject object, IdSource ids, MovePlanner.PlacementCheck placement,
+    MoveRound(ClusterState state, NamedObject object, MoveTasks tasks, MovePlanner.PlacementCheck placement,
             long nowMillis, Plan.Builder plan) {
         this.state = state;
         this.object = object;
         this.move = object.getVolumeMove().toBuilder();
-        this.tasks = new MoveTasks(state, object.getVolumeMove(), ids, plan);
+        this.tasks = tasks;
         this.placement = placement;
         this.nowMillis = nowMillis;
         this.plan = plan;
@@ -133,6 +132,12 @@ final class MoveRound {
         if (!isStepDone()) {
             return;
         }
+        // Until the fence closes, the wait holds up nothing.
+        Optional<String> refusal = tasks.budgetRefusal();
+        if (refusal.isPresent()) {
+            move.setMessage(refusal.get());
+            return;
+        }
         if (move.getPhase() == VolumeMove.Phase.COPYING) {
             move.setPasses(move.getPasses() + 1);
         }
@@ -194,6 +199,15 @@ final class MoveRound {
             cancel(VolumeMoves.nodeName(state, move.getSourceNodeId())
                     + " is down, and its tasks may still be writing");
             return;
+        }
+        Optional<String> refusal = tasks.budgetRefusal();
+        if (refusal.isPresent()) {
+            move.setMessage(refusal.get());
+            cancelIfOverdue(refusal.get());
+            return;
+        }
+        if (tasks.anyServing()) {
+            move.setStoppedClockMillis(nowMillis).clearMessage();
         }
         // Even lost tasks must have been told to stop, so that they do when their node returns.
         Optional<Task> awaited = tasks.stop().stream()

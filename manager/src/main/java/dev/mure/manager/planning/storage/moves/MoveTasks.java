@@ -4,6 +4,8 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.start.NewTask;
+import dev.mure.manager.planning.stop.Stop;
+import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.storage.location.DataLocator;
 import dev.mure.manager.planning.storage.location.MoveUsers;
 import dev.mure.manager.planning.storage.location.VolumeMoves;
@@ -14,6 +16,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
+import dev.mure.v1.StopCause;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeMove;
@@ -21,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Prepares, stops and withdraws the tasks of one move. Every plan creates a task before it gives up the one it replaces. */
 final class MoveTasks {
@@ -28,13 +33,16 @@ final class MoveTasks {
     private final ClusterState state;
     private final VolumeMove move;
     private final IdSource ids;
+    private final Function<String, StopGate> gateByServiceId;
     private final Plan.Builder plan;
     private final List<Task> onSource;
 
-    MoveTasks(ClusterState state, VolumeMove move, IdSource ids, Plan.Builder plan) {
+    MoveTasks(ClusterState state, VolumeMove move, IdSource ids, Function<String, StopGate> gateByServiceId,
+            Plan.Builder plan) {
         this.state = state;
         this.move = move;
         this.ids = ids;
+        this.gateByServiceId = gateByServiceId;
         this.plan = plan;
         this.onSource = MoveUsers.tasksOn(state, move.getSourceNodeId(), move);
     }
@@ -103,12 +111,30 @@ final class MoveTasks {
                 + ": " + error;
     }
 
-    /** Stops the tasks on the source. Returns those that may still be running. */
+    /** Returns the reason why the tasks on the source may not stop yet. */
+    Optional<String> budgetRefusal() {
+        return stopsByServiceId().entrySet().stream()
+                .filter(stop -> gateByServiceId.apply(stop.getKey()).refusal(stop.getValue()).isPresent())
+                .map(stop -> "max-unavailable allows no further task of "
+                        + state.service(stop.getKey()).orElseThrow().getName()
+                        + " to stop while another is out of service")
+                .findFirst();
+    }
+
+    private Map<String, Stop> stopsByServiceId() {
+        StopCause cause = move.hasRestore() ? StopCause.STOP_CAUSE_RESTORE : StopCause.STOP_CAUSE_MOVE;
+        return onSource.stream().filter(MoveTasks::isStarted)
+                .collect(Collectors.groupingBy(Task::getServiceId, TreeMap::new,
+                        Collectors.collectingAndThen(Collectors.toList(),
+                                tasks -> Stop.ofTasks(cause, tasks, Optional.empty()))));
+    }
+
+    /** Stops the tasks on the source, unless there is a {@link #budgetRefusal}. Returns those that may still be running. */
     List<Task> stop() {
         if (replacePreparedOnSource().isEmpty()) {
             List<Task> started = onSource.stream().filter(MoveTasks::isStarted).toList();
             newestPerSlot(started).stream().filter(task -> !isJob(task)).forEach(this::ensureSuccessor);
-            started.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN));
+            stopsByServiceId().forEach((serviceId, stop) -> gateByServiceId.apply(serviceId).stop(stop, plan));
         }
         return onSource.stream().filter(task -> !(isInPlace() && isGated(task))).toList();
     }

@@ -11,10 +11,17 @@ const describeSlots = ({ slots = [] }) =>
   slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map(({ slot, primary }) => (primary ? `${slot} (primary)` : slot)).join(' + ');
 
 /** @param {v1.RemovedSlotsJson} slots the removed or the replaced slots */
-function listSlots({ numbers = [], count = 0, atOnce }) {
-  const shown = numbers.slice(0, MAX_SHOWN);
+function listSlots({ numbers = [], nodeNames = [], count = 0, atOnce, cause, includesPrimary }) {
+  const shown = (nodeNames.length > 0 ? nodeNames : numbers).slice(0, MAX_SHOWN);
   const more = count > shown.length ? ` and ${formatNumber(count - shown.length)} more` : '';
-  return `${count === 1 ? 'Slot' : 'Slots'} ${shown.join(', ')}${more}${atOnce ? ` (${atOnce} at a time)` : ''}`;
+  const noun = nodeNames.length > 0 ? (count === 1 ? 'The task on' : 'The tasks on') : count === 1 ? 'Slot' : 'Slots';
+  const notes = [
+    cause === 'STOP_CAUSE_SCALE_DOWN' && 'scale-down',
+    cause === 'STOP_CAUSE_PLACEMENT' && 'excluded by the placement',
+    atOnce && `${atOnce} at a time`,
+    includesPrimary && 'includes the primary',
+  ].filter(Boolean);
+  return `${noun} ${shown.join(', ')}${more}${notes.length > 0 ? ` (${notes.join(', ')})` : ''}`;
 }
 
 /** @param {{step: v1.StackChangeJson}} props */

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.service;
 
 import dev.mure.v1.Share;
 

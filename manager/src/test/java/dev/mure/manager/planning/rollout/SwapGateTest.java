@@ -9,7 +9,7 @@ import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
 /** Tests which rule keeps an old task. PrimaryOrderTest covers the rules for primaries. */
-class StopGateTest {
+class SwapGateTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
 
@@ -21,7 +21,7 @@ class StopGateTest {
         return web.updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2)));
     }
 
-    private static void assertKeeps(Scenario web, int slot, StopGate.Rule rule) {
+    private static void assertKeeps(Scenario web, int slot, SwapGate.Rule rule) {
         assertThat(SwapWait.bySlot(web.state(), web.service(), web.rollout(), web.now())).containsEntry(slot, rule);
         assertThat(web.slot(slot)).contains("v1 running/running");
     }
@@ -30,8 +30,8 @@ class StopGateTest {
     void aSlotNeedsALaneAndAPreparedTask() {
         Scenario web = running(2).update("v2").observe(2, READY);
 
-        assertKeeps(web, 1, StopGate.Rule.PREPARATION);
-        assertKeeps(web, 2, StopGate.Rule.LANE);
+        assertKeeps(web, 1, SwapGate.Rule.PREPARATION);
+        assertKeeps(web, 2, SwapGate.Rule.LANE);
         assertThat(web.observe(1, READY).slot(1)).startsWith("v1 shutdown/running");
     }
 
@@ -39,7 +39,7 @@ class StopGateTest {
     void anAbandonedTaskMustHaveStopped() {
         Scenario web = running(1).update("v2").update("v3").observe(1, READY);
 
-        assertKeeps(web, 1, StopGate.Rule.EXTRA_TASK);
+        assertKeeps(web, 1, SwapGate.Rule.EXTRA_TASK);
     }
 
     @Test
@@ -47,7 +47,7 @@ class StopGateTest {
         Scenario web = inParallel(running(2)).maxUnavailable(1).update("v2");
         web.atOnce(() -> web.observe(1, READY).observe(2, READY));
 
-        assertKeeps(web, 2, StopGate.Rule.BUDGET);
+        assertKeeps(web, 2, SwapGate.Rule.BUDGET);
     }
 
     @Test
@@ -57,7 +57,7 @@ class StopGateTest {
                 .reportContainer(web.newest(1), container -> container.setProvisionalHealth(ProvisionalHealth.FAILING))
                 .observe(2, READY);
 
-        assertKeeps(web, 2, StopGate.Rule.HEALTH_CHECK);
+        assertKeeps(web, 2, SwapGate.Rule.HEALTH_CHECK);
     }
 
     @Test
@@ -65,6 +65,6 @@ class StopGateTest {
         Scenario web = running(1).domain().updatePolicy(update -> update.addShares(Share.newBuilder().setPercent(10)))
                 .update("v2").settleFor(10_000);
 
-        assertKeeps(web, 1, StopGate.Rule.SHARE_STAGE);
+        assertKeeps(web, 1, SwapGate.Rule.SHARE_STAGE);
     }
 }

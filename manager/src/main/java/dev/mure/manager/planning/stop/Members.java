@@ -1,5 +1,6 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.stop;
 
+import dev.mure.manager.planning.service.Shares;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.planning.task.SlotId;
@@ -11,7 +12,6 @@ import dev.mure.spec.SpecTemplates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -59,25 +59,9 @@ public record Members(ClusterState state, Service service) {
                 .max(Comparator.comparingLong(TaskStop::killAtMillis));
     }
 
-    /**
-     * Returns those of the surplus slots that may leave now. One that is down takes no turn, but does not overtake
-     * either: if the service is scaled up meanwhile, its numbers must have no gap.
-     *
-     * @param surplus highest first
-     */
-    public List<Slot> nextToLeave(List<Slot> surplus) {
-        if (!leaveInTurn()) {
-            return surplus;
-        }
-        int turns = maxLeaving() - leaving().size();
-        List<Slot> next = new ArrayList<>();
-        for (Slot slot : surplus) {
-            if (isUp(slot) && turns-- <= 0) {
-                break;
-            }
-            next.add(slot);
-        }
-        return next;
+    /** True if no further member may leave now, after the given number that the state does not show yet. */
+    boolean areOutOfTurns(int alsoLeaving) {
+        return leaveInTurn() && leaving().size() + alsoLeaving >= maxLeaving();
     }
 
     private boolean isUp(Slot slot) {

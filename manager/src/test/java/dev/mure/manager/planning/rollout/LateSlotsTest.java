@@ -20,12 +20,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that rollouts replace a primary last. Slot 1 of three is the primary at first. */
-class PrimaryOrderTest {
+class LateSlotsTest {
 
     private final Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(6_000)
             .taskPolicies(task -> task.addPrimaryCommand("leads"));
 
-    PrimaryOrderTest() {
+    LateSlotsTest() {
         setRole(1, true);
     }
 
@@ -88,7 +88,7 @@ class PrimaryOrderTest {
         web.update("v2").observe(2, TaskState.TASK_STATE_READY).advance(3_000);
         assertThat(web.slot(2)).isEqualTo("v1 running/running, v2 ready/ready");
         assertThat(SwapWait.bySlot(web.state(), web.service(), web.rollout(), web.now()))
-                .containsEntry(2, StopGate.Rule.ROLE_QUERY);
+                .containsEntry(2, SwapGate.Rule.ROLE_QUERY);
 
         // The old primary has not stepped down yet.
         long query = RoleQueries.of(web.state(), web.oldest(2));
@@ -131,13 +131,14 @@ class PrimaryOrderTest {
     @Test
     void aSlotWhoseTaskBecomesThePrimaryWaitsForThoseInProgress() {
         setRole(1, false);
-        web.updatePolicy(policy -> policy.setParallelism(Share.newBuilder().setCount(3))).update("hang");
+        web.updatePolicy(policy -> policy.setParallelism(Share.newBuilder().setCount(3))).update("hang")
+                .advance(UpdateHolds.NO_PRIMARY_MILLIS).resume();
 
         setRole(1, true);
 
         assertThat(stopsOf(1)).containsExactly(2, 3);
         assertThat(SwapWait.bySlot(web.state(), web.service(), web.rollout(), web.now()))
-                .containsEntry(1, StopGate.Rule.PRIMARY);
+                .containsEntry(1, SwapGate.Rule.PRIMARY);
     }
 
     @Test

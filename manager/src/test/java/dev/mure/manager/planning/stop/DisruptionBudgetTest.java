@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.stop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,7 +23,7 @@ class DisruptionBudgetTest {
     }
 
     private static DisruptionBudget budget(Scenario web, long nowMillis) {
-        return new DisruptionBudget(web.state(), web.service(), Slot.allOf(web.state(), web.service().getId()),
+        return new DisruptionBudget(web.state(), web.service(), Slot.allOf(web.state(), web.service().getId()), 0, true,
                 nowMillis);
     }
 

@@ -1,11 +1,14 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.stop;
 
+import dev.mure.manager.planning.node.HeldNodes;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.service.Shares;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.QuietSlots;
 import dev.mure.manager.planning.task.RestartDelay;
 import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeConditions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -16,15 +19,16 @@ import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Computes how many more running slots of a service may be disrupted. Updates, rollbacks and evictions share one
  * budget. It is derived from the state: a slot is unavailable, for whatever reason, while none of its tasks is both
  * {@linkplain TaskStates#isAvailable available} and meant to keep running. A node failure therefore slows down everything else that would stop
- * tasks. So do {@link Members} that are leaving.
+ * tasks. So do {@link Members} that are leaving, and {@link VacatedSlots}.
  *
  * <p>If the service sets no limit of its own, the parallelism is the limit, and slots that waiting would not bring back
- * are not counted: slots that the rollout has marked as failed, slots in a crash loop, slots that have not started
+ * are not counted: slots that are not restarted, slots that the rollout has marked as failed, slots in a crash loop, slots that have not started
  * running within the start deadline, and slots that are unschedulable although they were not disrupted. A kept
  * task is expected to recover, however long that takes.
  */
@@ -37,45 +41,48 @@ public final class DisruptionBudget {
     private final Service service;
     private final Optional<Rollout> rollout;
     private final UpdateConfig policy;
-    private final List<Slot> slots;
+    private final List<Slot> unavailable;
     private final StopWaits stopWaits;
     private final int total;
     private final long nowMillis;
 
     /**
-     * Creates the budget of a service at the given state time.
-     *
-     * @param slots the slots to count
-     */
-    public DisruptionBudget(ClusterState state, Service service, List<Slot> slots, long nowMillis) {
-        this(state, service, slots, 0, nowMillis);
-    }
-
-    /**
-     * Creates the budget from a part of the slots.
+     * Creates the budget of a service at the given state time, from a part of its slots.
      *
      * @param quietSlots the number of further slots, which are all {@linkplain QuietSlots quiet}
+     * @param countsAbsentNodes false to leave out the slots that are pinned to a node that takes no tasks
      */
-    public DisruptionBudget(ClusterState state, Service service, List<Slot> slots, int quietSlots, long nowMillis) {
+    DisruptionBudget(ClusterState state, Service service, List<Slot> slots, int quietSlots, boolean countsAbsentNodes,
+            long nowMillis) {
         this.state = state;
         this.service = service;
         this.rollout = state.rollout(service.getId());
         this.policy = rollout.filter(RolloutStates::isInProgress).map(Rollout::getPolicy).orElse(service.getUpdate());
-        this.slots = slots;
         this.stopWaits = new StopWaits(state);
-        this.total = slots.size() + quietSlots;
         this.nowMillis = nowMillis;
+        List<Slot> counted = Stream.concat(slots.stream(), VacatedSlots.of(state, service).stream())
+                .filter(slot -> (countsAbsentNodes || !isOnAbsentNode(slot)) && !hasNeverHadItsTask(slot)).toList();
+        this.total = counted.size() + quietSlots;
+        this.unavailable = Stream.concat(counted.stream().filter(this::countsAsUnavailable),
+                new Members(state, service).leaving().stream()).toList();
     }
 
     /** Returns how many running slots may be stopped now; negative if more than allowed are already unavailable. */
     public int remaining() {
-        return allowed() - (int) slots.stream().filter(this::countsAsUnavailable).count()
-                - new Members(state, service).leaving().size();
+        return allowed() - unavailable.size();
     }
 
-    /** Returns the first slot that uses the budget; empty if only members that are leaving do. */
-    public Optional<Slot> firstUnavailable() {
-        return slots.stream().filter(this::countsAsUnavailable).findFirst();
+    /** Returns the slots that use the budget. */
+    public List<Slot> unavailable() {
+        return unavailable;
+    }
+
+    /** Returns the slots without any task on a node, if they alone use up an explicit budget. Waiting will not help. */
+    public List<Slot> emptySlotsThatUseItUp() {
+        List<Slot> empty = unavailable.stream()
+                .filter(slot -> slot.tasks().stream().allMatch(task -> EffectiveTaskState.isReleased(state, task)))
+                .toList();
+        return service.hasMaxUnavailable() && empty.size() >= allowed() ? empty : List.of();
     }
 
     /**
@@ -85,7 +92,7 @@ public final class DisruptionBudget {
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
-                : slots.stream().filter(slot -> countsAsUnavailable(slot) && !isKeptUnhealthy(slot))
+                : unavailable.stream().filter(slot -> !isKeptUnhealthy(slot))
                         .mapToLong(this::recoveryDeadlineMillis).min();
     }
 
@@ -107,8 +114,24 @@ public final class DisruptionBudget {
     private boolean countsAsUnavailable(Slot slot) {
         boolean running = slot.tasks().stream()
                 .anyMatch(task -> EffectiveTaskState.fillsSlot(state, task) && TaskStates.isAvailable(task));
-        return !running && !slot.desiredTasks().isEmpty()
-                && (service.hasMaxUnavailable() || (isKeptUnhealthy(slot) ? !isTolerated(slot) : mayRecover(slot)));
+        if (running || slot.desiredTasks().isEmpty()) {
+            return !running && service.hasMaxUnavailable() && !service.hasJob();
+        }
+        return service.hasMaxUnavailable() || (isKeptUnhealthy(slot) ? !isTolerated(slot) : mayRecover(slot));
+    }
+
+    /** True for a global slot that its node has refused from the start, perhaps for the data of a task that is to stop. */
+    private boolean hasNeverHadItsTask(Slot slot) {
+        return service.hasGlobal() && slot.tasks().stream()
+                .allMatch(task -> EffectiveTaskState.isUnschedulable(task) && !task.hasRestart());
+    }
+
+    private boolean isOnAbsentNode(Slot slot) {
+        String nodeId = slot.tasks().getLast().getOnlyNodeId();
+        return !nodeId.isEmpty() && state.node(nodeId).filter(HeldNodes::isReadyAndNotHeld)
+                .filter(node -> NodeConditions.isActive(node)
+                        || slot.tasks().stream().anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task)))
+                .isEmpty();
     }
 
     private boolean isKeptUnhealthy(Slot slot) {

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.rollout;
+package dev.mure.manager.planning.stop;
 
 import dev.mure.manager.planning.storage.location.ServiceFence;
 import dev.mure.manager.planning.task.EffectiveTaskState;
@@ -48,7 +48,7 @@ public final class StopWaits {
         if (!EffectiveTaskState.fillsSlot(state, task)) {
             return Optional.empty();
         }
-        if (EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty()) {
+        if (EffectiveTaskState.isUnschedulable(task)) {
             return lastOutdatedByService.computeIfAbsent(task.getServiceId(), this::lastOutdatedStop);
         }
         if (!EffectiveTaskState.waitsToStart(state, task)

@@ -1,0 +1,5 @@
+/** Decides whether tasks may stop, and which go first. Pure. */
+@NullMarked
+package dev.mure.manager.planning.stop;
+
+import org.jspecify.annotations.NullMarked;

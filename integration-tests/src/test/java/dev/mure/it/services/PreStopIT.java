@@ -2,13 +2,16 @@ package dev.mure.it.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import dev.mure.v1.RolloutState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +96,26 @@ class PreStopIT {
         mure.type("mure service update --pre-stop '' kv_db").succeeded();
         assertThat(runningMember()).isEqualTo(third);
         mure.type("mure stack rm kv").succeeded();
+
+        aFailedHookPausesTheUpdateOnce();
+    }
+
+    private void aFailedHookPausesTheUpdateOnce() {
+        mure.type("mure service create --name queue --replicas 3 --update-monitor 1s"
+                + " --pre-stop \"busybox sh -c 'echo nobody takes over; exit 3'\" bb:1").succeeded();
+        ObservedService queue = new ObservedService(cluster, "queue");
+
+        CliResult update = mure.type("mure service update --force queue");
+        assertThat(update.exitCode()).as("%s", update).isEqualTo(10);
+        assertThat(update.err()).contains("pre_stop hook 1 failed in slot", "exit code 3");
+        assertThat(queue.runningTasks(1)).hasSize(2);
+        assertThat(mure.type("mure service logs --raw queue").succeeded()).isEqualTo("nobody takes over\n");
+
+        // The second slot's hook fails too, while a task is still to be replaced.
+        mure.type("mure rollout resume queue").succeeded();
+        queue.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(queue.runningTasks(2)).hasSize(3);
+        assertThat(mure.type("mure service logs --raw queue").succeeded()).isEqualTo("nobody takes over\n".repeat(3));
     }
 
     private void awaitHook(Container member) {

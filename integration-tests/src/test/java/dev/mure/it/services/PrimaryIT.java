@@ -8,10 +8,12 @@ import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import java.util.Comparator;
 import java.util.List;
@@ -40,11 +42,13 @@ class PrimaryIT {
         HostImages.createImagesForManual(HOSTS.engine("a1").api());
         mure.run("service", "create", "--name", "db", "--no-resolve-image", "--replicas", "3", "--health-cmd",
                 "! cat /sick", "--health-interval", "1s", "--health-retries", "2", "--stop-grace-period", "0s",
-                "busybox", "httpd", "-f").succeeded();
-        List<String> members = db.runningTasks(1).stream().map(Task::getId).toList();
+                "--update-monitor", "1s", "busybox", "httpd", "-f").succeeded();
 
         mure.run("service", "update", "--primary-cmd", "test -e /leads", "--unhealthy-action", "keep", "db")
                 .succeeded();
+        anUpdateWaitsUntilAMemberLeads();
+        List<String> members = db.runningTasks(2).stream().map(Task::getId).toList();
+
         exec(2, ": >/leads");
         awaitLine("db.2", "(primary)");
         makeSick(3);
@@ -55,7 +59,7 @@ class PrimaryIT {
         agent.start();
         await().atMost(CONVERGENCE_TIMEOUT).until(() -> mure.run("exec", "db.3", "rm", "/sick").exitCode() == 0);
         await().atMost(CONVERGENCE_TIMEOUT).until(() -> mure.run("service", "ls").succeeded().contains("3/3"));
-        assertThat(db.runningTasks(1)).map(Task::getId).hasSameElementsAs(members);
+        assertThat(db.runningTasks(2)).map(Task::getId).hasSameElementsAs(members);
 
         makeSick(3);
         assertThat(mure.run("service", "update", "--plan", "--force", "db").succeeded())
@@ -64,9 +68,21 @@ class PrimaryIT {
         exec(2, "rm /leads");
         mure.run("service", "update", "--force", "db").succeeded();
 
-        assertThat(db.runningTasks(2).stream()
+        assertThat(db.runningTasks(3).stream()
                 .sorted(Comparator.comparingLong(task -> task.getStatus().getRunningClockMillis())))
                 .map(Task::getSlot).containsExactly(3, 2, 1);
+    }
+
+    private void anUpdateWaitsUntilAMemberLeads() {
+        CliResult update = mure.run("service", "update", "--force", "db");
+        assertThat(update.exitCode()).as("%s", update).isEqualTo(10);
+        assertThat(update.err()).contains("primary-cmd succeeds in no task");
+        assertThat(db.runningTasks(1)).hasSize(3);
+        assertThat(mure.run("explain", "db").out()).contains("primary-cmd succeeds in none of them",
+                "mure rollout resume db");
+
+        exec(1, ": >/leads");
+        db.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
     private void makeSick(int slot) {

@@ -46,7 +46,8 @@ class DockerTutorialIT {
 
         List<Task> before = redis.tasks();
         mure.run("service", "update", "--image", "redis:3.0.7", "redis").succeeded();
-        GoldenText.load("tutorial/ps-updated.txt").assertMatchesTable(mure.run("service", "ps", "redis").succeeded());
+        GoldenText.load("tutorial/ps-stop-causes.txt")
+                .assertMatchesTable(mure.run("service", "ps", "redis").succeeded());
         redis.assertEachSlotReplacedOnce(before, 2);
         assertEngineMatchesState();
         assertThat(runningContainers()).extracting(EngineContainer::image).containsOnly("redis:3.0.7").hasSize(3);

@@ -79,7 +79,7 @@ class TutorialIT {
         assertThat(lines.getLast()).isEqualTo("verify: Service redis converged");
         assertThat(result.took()).as("an update with two delays of ten seconds").isGreaterThan(Duration.ofSeconds(20));
         golden("inspect-completed").assertMatches(inspect());
-        golden("ps-updated").assertMatchesTable(ps());
+        golden("ps-stop-causes").assertMatchesTable(ps());
         ObservedService.assertProcessesMatchState(SHARED.get());
     }
 

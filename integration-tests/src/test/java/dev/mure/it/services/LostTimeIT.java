@@ -74,7 +74,8 @@ class LostTimeIT {
                 .filteredOn(line -> line.contains("killed after its grace period of 3s")).hasSize(count);
         assertThat(cli.run("events", "--since", "1h", "--until", "0s", "--filter", "service=shop_worker").succeeded()
                 .lines())
-                .filteredOn(line -> line.contains("service task-")).hasSize(count)
+                .filteredOn(line -> line.contains("service task-") && !line.contains("service task-stop"))
+                .hasSize(count)
                 .allMatch(line -> line.contains("task-killed") && line.contains("--stop-grace-period"));
     }
 

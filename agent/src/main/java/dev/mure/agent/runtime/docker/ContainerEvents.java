@@ -18,10 +18,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,8 +63,11 @@ final class ContainerEvents implements AutoCloseable {
         return subscription;
     }
 
-    /** True if the engine's event history has a request to signal the container within the given past interval. */
-    boolean wasSignalled(String containerId, Instant from, Instant to)
+    /**
+     * Returns the numbers of the signals that the engine's event history has for the container within the given past
+     * interval, with {@link SignalMasks#UNKNOWN} for an event that names none.
+     */
+    Set<Integer> signalsSent(String containerId, Instant from, Instant to)
             throws ContainerRuntimeException, InterruptedException {
         String filters = "{\"type\":[\"container\"],\"event\":[\"kill\"],\"container\":[\"" + containerId + "\"]}";
         try {
@@ -70,11 +75,20 @@ final class ContainerEvents implements AutoCloseable {
                     + timestamp(to) + "&filters=" + URLEncoder.encode(filters, StandardCharsets.UTF_8),
                     response -> new BufferedReader(
                             new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)).lines()
-                            .anyMatch(event -> actorId(event).equals(containerId)));
+                            .filter(event -> actorId(event).equals(containerId))
+                            .map(ContainerEvents::signal)
+                            .collect(Collectors.toSet()));
         } catch (EngineApiException e) {
             log.debug("Cannot determine whether container {} received a signal", containerId, e);
-            return false;
+            return Set.of();
         }
+    }
+
+    private static int signal(String event) {
+        return actor(event).get("Attributes") instanceof JsonObject attributes
+                && attributes.get("signal") instanceof JsonPrimitive signal
+                        ? SignalMasks.number(signal.getAsString())
+                        : SignalMasks.UNKNOWN;
     }
 
     private static String timestamp(Instant time) {
@@ -140,15 +154,16 @@ final class ContainerEvents implements AutoCloseable {
 
     /** Returns the id of an event's container or volume; empty for a malformed event, which must not abort the stream. */
     static String actorId(String event) {
+        return actor(event).get("ID") instanceof JsonPrimitive id ? id.getAsString() : "";
+    }
+
+    private static JsonObject actor(String event) {
         try {
             return JsonParser.parseString(event) instanceof JsonObject object
-                    && object.get("Actor") instanceof JsonObject actor
-                    && actor.get("ID") instanceof JsonPrimitive id
-                            ? id.getAsString()
-                            : "";
+                    && object.get("Actor") instanceof JsonObject actor ? actor : new JsonObject();
         } catch (JsonParseException e) {
             log.debug("Malformed engine event: {}", event, e);
-            return "";
+            return new JsonObject();
         }
     }
 }

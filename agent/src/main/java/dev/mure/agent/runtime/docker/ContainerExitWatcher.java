@@ -13,6 +13,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,10 +23,11 @@ final class ContainerExitWatcher {
 
     /** Bounds how long a restart goes unnoticed if its event is lost. */
     private static final Duration RESTART_POLL_INTERVAL = Duration.ofMinutes(5);
-    /**
-     * A container that was signalled within this time before its exit is assumed to have been terminated by the signal.
-     */
+    /** A container that was told to stop within this time before its exit is assumed to have exited for that reason. */
     private static final Duration SIGNAL_WINDOW = Duration.ofMinutes(1);
+    /** The signals that stop any container, besides its own stop signal. An unnamed signal may be one of them. */
+    private static final Set<Integer> STOP_SIGNALS = Set.of(SignalMasks.number("TERM"), SignalMasks.number("INT"),
+            SignalMasks.number("KILL"), SignalMasks.UNKNOWN);
     private static final int NOT_FOUND = 404;
 
     private final EngineConnection engine;
@@ -73,10 +75,22 @@ final class ContainerExitWatcher {
         ContainerState result = inspector.inspect(container).map(ContainerInspection::state)
                 .filter(state -> !(state instanceof ContainerState.Running))
                 .orElse(exited);
-        return result instanceof ContainerState.Exited
-                && events.wasSignalled(container.id(), current.minus(SIGNAL_WINDOW), current)
-                        ? new ContainerState.Lost("its container was stopped outside Mure")
-                        : result;
+        return result instanceof ContainerState.Exited && wasToldToStop(container, current)
+                ? new ContainerState.Lost("its container was stopped outside Mure")
+                : result;
+    }
+
+    /** Other signals ask a program to reload or to report, and do not explain its exit. */
+    private boolean wasToldToStop(ContainerRef container, Instant exit)
+            throws ContainerRuntimeException, InterruptedException {
+        Set<Integer> sent = events.signalsSent(container.id(), exit.minus(SIGNAL_WINDOW), exit);
+        if (sent.isEmpty()) {
+            return false;
+        }
+        // If the container has been removed too, its stop signal is unknown, and any signal counts.
+        return !Collections.disjoint(sent, STOP_SIGNALS) || inspector.query(container)
+                .map(found -> sent.contains(SignalMasks.number(ContainerSignals.stopSignalOf(found))))
+                .orElse(true);
     }
 
     boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException {

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Signals containers with the engine's {@code kill} request. Its {@code stop} request would start a timer that the agent
@@ -51,7 +52,8 @@ final class ContainerSignals {
             @Override
             public boolean wasSent(Duration age) throws ContainerRuntimeException, InterruptedException {
                 Instant now = Instant.now();
-                return events.wasSignalled(container.id(), now.minus(age).minus(HISTORY_MARGIN), now);
+                Set<Integer> sent = events.signalsSent(container.id(), now.minus(age).minus(HISTORY_MARGIN), now);
+                return sent.contains(SignalMasks.number(signal)) || sent.contains(SignalMasks.UNKNOWN);
             }
 
             @Override
@@ -66,7 +68,7 @@ final class ContainerSignals {
     }
 
     /** The engine has merged the image's STOPSIGNAL into the container's configuration. */
-    private static String stopSignalOf(InspectContainerResponse response) {
+    static String stopSignalOf(InspectContainerResponse response) {
         return response.getRawValues().get("Config") instanceof Map<?, ?> config
                 && config.get("StopSignal") instanceof String signal && !signal.isEmpty() ? signal : "SIGTERM";
     }

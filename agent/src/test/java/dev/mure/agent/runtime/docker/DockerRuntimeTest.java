@@ -15,6 +15,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
 import dev.mure.agent.runtime.docker.images.PulledImages;
@@ -235,6 +236,34 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
             assertThat(exit).succeedsWithin(TIMEOUT)
                     .isEqualTo(new ContainerState.Lost("its container was stopped outside Mure"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', USR1, false", "'', HUP, false", "SIGUSR2, USR1, false", "SIGUSR2, USR2, true",
+        "SIGIOT, ABRT, true",
+        "SIGUSR2, TERM, true", "'', INT, true", "'', KILL, true"})
+    void onlyASignalThatStopsAContainerMakesItLost(String stopSignal, String signal, boolean lost) throws Exception {
+        ContainerRef container = runtime.prepare(scope,
+                request("trap 'exit 0' HUP INT ABRT USR1 USR2 TERM; echo ready; sleep 1000 & wait",
+                        ContainerSpec.newBuilder().setStopSignal(stopSignal)))
+                .container();
+        runtime.start(container);
+        awaitOutput(container, "ready");
+        String _ = engine.docker("kill", "--signal", signal, container.id());
+        assertThat(runtime.await(container)).isEqualTo(lost
+                ? new ContainerState.Lost("its container was stopped outside Mure")
+                : new ContainerState.Exited(0, ""));
+    }
+
+    @Test
+    void anotherSignalIsNotTakenForTheStopSignal() throws Exception {
+        ContainerRef container = start("trap '' HUP TERM; echo ready; sleep 1000");
+        awaitOutput(container, "ready");
+        StopSignal signal = runtime.stopSignal(container).orElseThrow();
+        String _ = engine.docker("kill", "--signal", "HUP", container.id());
+        assertThat(signal.wasSent(Duration.ofHours(1))).isFalse();
+        signal.send();
+        assertThat(signal.wasSent(Duration.ofHours(1))).isTrue();
     }
 
     @Test

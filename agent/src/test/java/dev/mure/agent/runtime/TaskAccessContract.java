@@ -200,6 +200,21 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
         }
     }
 
+    /** By default, an engine holds back Ctrl-P, and detaches if Ctrl-Q follows. */
+    @Test
+    void aTerminalPassesOnCtrlPAndCtrlQ() throws Exception {
+        ContainerRef container = start("sleep 1000");
+        TaskCommand request = command(true, "stty -ixon -echo; printf .; read keys; echo \"got $keys\"").toBuilder()
+                .setTerminal(TerminalSize.newBuilder().setRows(40).setColumns(100))
+                .build();
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            assertThat(command.read().getData().toStringUtf8()).isEqualTo(".");
+            command.write(input("\020"));
+            command.write(input("\021\n"));
+            assertThat(collect(command)).isEqualTo(new Result("got \020\021\r\n", "", 0));
+        }
+    }
+
     /** Editors read the terminal size only once. */
     @RepeatedTest(8)
     void aTerminalHasItsSizeFromTheStart() throws Exception {

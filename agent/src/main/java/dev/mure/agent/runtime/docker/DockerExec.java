@@ -19,6 +19,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -44,7 +45,7 @@ final class DockerExec implements RunningCommand {
     private static final int MAX_HEAD_BYTES = 16 << 10;
     private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] (\\d{3})");
     /** Detaching cannot be turned off, and the default keys begin with Ctrl-P, which shells use. */
-    private static final String DETACH_KEYS = "ctrl-%5E,ctrl-_,ctrl-%5E,ctrl-%40";
+    static final String DETACH_KEYS = "ctrl-^,ctrl-_,ctrl-^,ctrl-@";
     private static final int SIGKILL_EXIT_CODE = 137;
     /** Prefix of the error that the engine sends in place of the output if it cannot start the command. */
     private static final ByteString START_ERROR_PREFIX = ByteString.copyFromUtf8("OCI runtime exec failed: ");
@@ -115,7 +116,7 @@ final class DockerExec implements RunningCommand {
             try {
                 attached.upgrade(version.map(apiVersion -> "/v" + apiVersion).orElse("") + "/containers/" + containerId
                         + "/attach?stream=1&stdout=1&stderr=1&stdin=" + command.getInput() + "&detachKeys="
-                        + DETACH_KEYS, "");
+                        + URLEncoder.encode(DETACH_KEYS, StandardCharsets.US_ASCII), "");
                 return attached;
             } catch (Exception e) {
                 attached.close();

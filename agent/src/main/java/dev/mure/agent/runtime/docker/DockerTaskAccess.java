@@ -1,6 +1,5 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.ExecCreateCmd;
 import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -56,24 +55,27 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
             ContainerConfig config = inspect(container);
             List<String> commandLine =
                     InitialTerminalSize.commandLine(engine, container.id(), SecretEnvLauncher.wrap(command, config));
-            String execId = engine.call("exec " + container.id(), REQUEST_TIMEOUT, docker -> {
-                ExecCreateCmd create = docker.execCreateCmd(container.id())
-                        .withCmd(commandLine.toArray(new String[0]))
-                        .withAttachStdin(command.getInput())
-                        .withAttachStdout(true)
-                        .withAttachStderr(true)
-                        .withTty(command.hasTerminal())
-                        .withPrivileged(privileged)
-                        .withEnv(command.getEnvList());
-                return (command.getUser().isEmpty() ? create : create.withUser(command.getUser()))
-                        .withWorkingDir(command.getDir().isEmpty() ? null : command.getDir())
-                        .exec()
-                        .getId();
-            });
+            String execId = engine.create("exec " + container.id(), REQUEST_TIMEOUT,
+                    "/containers/" + container.id() + "/exec", execRequest(commandLine, command, privileged));
             return () -> start(execId, command);
         } catch (EngineApiException e) {
             throw refusal(e);
         }
+    }
+
+    /** The request of docker-java has no detach keys. The engine replaces an empty user or directory with the task's. */
+    private static Map<String, Object> execRequest(List<String> commandLine, TaskCommand command, boolean privileged) {
+        return Map.of(
+                "Cmd", commandLine,
+                "AttachStdin", command.getInput(),
+                "AttachStdout", true,
+                "AttachStderr", true,
+                "Tty", command.hasTerminal(),
+                "DetachKeys", DockerExec.DETACH_KEYS,
+                "Privileged", privileged,
+                "Env", List.copyOf(command.getEnvList()),
+                "User", command.getUser(),
+                "WorkingDir", command.getDir());
     }
 
     private RunningCommand start(String execId, TaskCommand command)

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.TaskAccessContract;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.LogDriver;
@@ -18,7 +20,10 @@ import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TerminalSize;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -70,6 +75,23 @@ class DockerTaskAccessTest extends TaskAccessContract {
     @Override
     protected String image() {
         return PrivateEngine.IMAGE;
+    }
+
+    @Test
+    void theTerminalOfAMainProcessPassesOnCtrlPAndCtrlQ() throws Exception {
+        String id = engine.docker("create", "-it", image(), "sh", "-c",
+                "stty -ixon -echo; printf .; read keys; printf ${#keys}").strip();
+        TaskCommand request =
+                TaskCommand.newBuilder().setInput(true).setTerminal(TerminalSize.getDefaultInstance()).build();
+        try (EngineConnection connection = new EngineConnection(engine.address());
+                DockerExec process = DockerExec.attach(connection, engine.address(), id, request)) {
+            engine.docker("start", id);
+            assertThat(process.read().getData().toStringUtf8()).isEqualTo(".");
+            process.write(TaskInput.newBuilder().setData(ByteString.copyFromUtf8("\020\021\n")).build());
+            assertThat(process.read().getData().toStringUtf8()).isEqualTo("2");
+        } finally {
+            engine.docker("rm", "--force", id);
+        }
     }
 
     /** The first lines of the log have later timestamps than all the others. */

@@ -7,6 +7,7 @@ import com.github.dockerjava.core.DockerClientConfig;
 import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
+import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
@@ -14,6 +15,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +41,7 @@ public final class EngineConnection implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 4_096;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(20);
+    private static final Gson GSON = new Gson();
 
     private final String address;
     private final DockerClientConfig config;
@@ -199,6 +202,28 @@ public final class EngineConnection implements AutoCloseable {
     public void run(String operation, Duration timeout, Function<DockerClient, ?> call)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         Object _ = call(operation, timeout, call.andThen(_ -> Boolean.TRUE));
+    }
+
+    /** Creates an object from a request that docker-java cannot express, and returns its id. Fails like {@link #call}. */
+    public String create(String operation, Duration timeout, String path, Map<String, Object> body)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return call(operation, timeout, _ -> {
+            DockerHttpClient.Request request = DockerHttpClient.Request.builder()
+                    .method(DockerHttpClient.Request.Method.POST)
+                    .path(versionedClient().pathPrefix() + path)
+                    .putHeader("Content-Type", "application/json")
+                    .bodyBytes(GSON.toJson(body).getBytes(StandardCharsets.UTF_8))
+                    .build();
+            try (DockerHttpClient.Response response = http.execute(request)) {
+                String text = new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8);
+                if (response.getStatusCode() >= 300) {
+                    throw new DockerException(text, response.getStatusCode());
+                }
+                return JsonParser.parseString(text).getAsJsonObject().get("Id").getAsString();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     /** Executes a call with a streaming response, which is read on the calling thread without a timeout. */

@@ -13,7 +13,7 @@ import java.util.Optional;
 /** Passes on only the lines around one line, so that the rest of the log does not leave the node. */
 public final class ContextFilter implements LogSink {
 
-    /** Only a write reveals that the manager has all that it needs, and has closed the stream. */
+    /** The reader of a saved log learns only from a write that the manager has all that it needs. */
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(200);
 
     private final LogWindow window;

@@ -53,7 +53,7 @@ public final class TaskStreams implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
     /** The number of streams that may buffer megabytes of input, and of those that may send large messages. */
     public static final int MAX_BULK_STREAMS = 8;
-    /** Each stream uses up to three threads and some buffers. */
+    /** Each stream uses up to four threads and some buffers. */
     private static final int MAX_STREAMS = 1_000;
 
     private final ContainerRuntime runtime;
@@ -207,8 +207,8 @@ public final class TaskStreams implements AutoCloseable {
         ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {
             case LOG -> new StreamHandler(() -> {},
-                    call -> readLog(container, request.getLog(),
-                            TailLimit.of(request.getLog(), logSink(request.getLog(), call))));
+                    call -> runUntilCallEnds(call, _ -> readLog(container, request.getLog(),
+                            TailLimit.of(request.getLog(), logSink(request.getLog(), call)))));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getStreamId(), request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->
@@ -249,13 +249,43 @@ public final class TaskStreams implements AutoCloseable {
             }
             call.halfClose();
             // Wait until the manager has received everything and closes the call.
-            while (call.read() != null) {
-                log.debug("Ignoring an unexpected message from the manager");
-            }
+            awaitEnd(call);
         } catch (StatusException e) {
             log.debug("Stream of task {} cancelled", request.getTaskId(), e);
         } catch (InterruptedException e) {
-            call.cancel("the agent is shutting down", e);
+            call.cancel("the agent is shutting down", e); // Or the call has already ended.
+        }
+    }
+
+    private static void awaitEnd(BlockingClientCall<AgentStreamMessage, TaskInput> call)
+            throws StatusException, InterruptedException {
+        while (call.read() != null) {
+            log.debug("Ignoring an unexpected message from the manager");
+        }
+    }
+
+    /**
+     * Runs a body that does not read the call, and interrupts it when the call ends. By itself it would notice that only
+     * at its next write, which a quiet task never causes.
+     */
+    private static void runUntilCallEnds(BlockingClientCall<AgentStreamMessage, TaskInput> call, StreamBody body)
+            throws IOException, ContainerRuntimeException, StatusException, InterruptedException {
+        Thread serving = Thread.currentThread();
+        Thread watcher = Thread.ofVirtual().name("stream-end").start(() -> {
+            try {
+                awaitEnd(call);
+            } catch (StatusException e) {
+                log.debug("Stream cancelled", e);
+            } catch (InterruptedException _) {
+                return; // The body has finished.
+            }
+            serving.interrupt();
+        });
+        try {
+            body.run(call);
+        } finally {
+            watcher.interrupt();
+            watcher.join(); // A call allows only one reader at a time.
         }
     }
 
@@ -337,7 +367,7 @@ public final class TaskStreams implements AutoCloseable {
                 Thread output = Thread.ofVirtual().name("forward-output")
                         .start(() -> complete.set(forwardPortOutput(connection, call)));
                 forwardInput(connection, call);
-                output.join();
+                runUntilCallEnds(call, _ -> output.join());
                 if (!complete.get()) {
                     throw Status.CANCELLED.asException(); // A cancelled call cannot be half-closed.
                 }

@@ -15,6 +15,7 @@ import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -84,6 +86,18 @@ class TaskStreamsTest {
             port.manager.halfClosed.await();
 
             assertThat(task.getInputStream().readAllBytes()).isEqualTo(data);
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void closesAQuietConnectionIfTheCallEndsAfterTheInput() throws Exception {
+        try (ForwardedPort port = new ForwardedPort(); Socket task = port.connect()) {
+            StreamObserver<TaskInput> input = port.manager.input.get();
+            input.onNext(TaskInput.newBuilder().setEnd(true).build());
+            assertThat(task.getInputStream().read()).isEqualTo(-1);
+            input.onError(Status.UNAVAILABLE.asException());
+            assertThat(port.channel.awaitTermination(50, TimeUnit.SECONDS)).as("the stream has ended").isTrue();
         }
     }
 
@@ -194,8 +208,8 @@ class TaskStreamsTest {
         private final Server server = InProcessServerBuilder.forName(address).addService(manager).build();
         private final NodeScope scope = new NodeScope("cluster", "node");
         private final FakeRuntime runtime = new FakeRuntime();
-        private final TaskStreams streams =
-                new TaskStreams(runtime, () -> scope, name -> InProcessChannelBuilder.forName(name).build());
+        private final ManagedChannel channel = InProcessChannelBuilder.forName(address).build();
+        private final TaskStreams streams = new TaskStreams(runtime, () -> scope, _ -> channel);
 
         /** Opens a stream to the port, and returns the task's end of the connection. */
         Socket connect() throws Exception {
@@ -270,12 +284,12 @@ class TaskStreamsTest {
         public void close() {}
     }
 
-    private static final class Manager extends DispatchGrpc.DispatchImplBase
+    static final class Manager extends DispatchGrpc.DispatchImplBase
             implements
                 StreamObserver<AgentStreamMessage> {
-        private final CompletableFuture<StreamObserver<TaskInput>> input = new CompletableFuture<>();
-        private final BlockingQueue<AgentStreamMessage> received = new LinkedBlockingQueue<>();
-        private final CountDownLatch halfClosed = new CountDownLatch(1);
+        final CompletableFuture<StreamObserver<TaskInput>> input = new CompletableFuture<>();
+        final BlockingQueue<AgentStreamMessage> received = new LinkedBlockingQueue<>();
+        final CountDownLatch halfClosed = new CountDownLatch(1);
 
         @Override
         public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> responses) {

@@ -6,6 +6,7 @@ import dev.mure.agent.runtime.LogRetention;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -92,18 +93,19 @@ final class TaskLog {
         last = entry;
     }
 
-    /** Appends the whole line or, on a full disk, nothing: a partial line would corrupt the next one. */
+    /**
+     * Appends the whole line or, on a full disk, nothing: a partial line would corrupt the next one. Uses no channel,
+     * which would report a completed write as failed if a follower is interrupted.
+     */
     private void append(String line) throws IOException {
-        try (FileChannel channel = FileChannel.open(indexFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            long end = channel.size();
+        try (RandomAccessFile file = new RandomAccessFile(indexFile.toFile(), "rw")) {
+            long end = file.length();
             String lines = end == 0 ? startOffset + "\n" + line : line;
-            ByteBuffer bytes = ByteBuffer.wrap(lines.getBytes(StandardCharsets.US_ASCII));
             try {
-                while (bytes.hasRemaining()) {
-                    channel.write(bytes, end + bytes.position());
-                }
+                file.seek(end);
+                file.write(lines.getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                channel.truncate(end);
+                file.setLength(end);
                 throw e;
             }
         }

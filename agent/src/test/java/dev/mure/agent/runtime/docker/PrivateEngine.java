@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mure.agent.runtime.ContainerRuntimeContract;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.node.Directories;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
@@ -188,6 +190,20 @@ public final class PrivateEngine {
 
     void resume() throws IOException, InterruptedException {
         run(List.of("kill", "-CONT", Long.toString(containerdPid())));
+    }
+
+    /** Returns how often the engine has a file open. */
+    public long countOpen(Path file) throws IOException {
+        Path descriptors = Path.of("/proc", Long.toString(daemon.pid()), "fd");
+        long count = 0;
+        for (Path descriptor : Directories.list(descriptors)) {
+            try {
+                count += Files.isSameFile(descriptor, file) ? 1 : 0;
+            } catch (NoSuchFileException _) {
+                // It was closed after the listing.
+            }
+        }
+        return count;
     }
 
     private long containerdPid() throws IOException {

@@ -64,7 +64,8 @@ public record Members(ClusterState state, Service service) {
         return leaveInTurn() && leaving().size() + alsoLeaving >= maxLeaving();
     }
 
-    private boolean isUp(Slot slot) {
+    /** True if the member still runs, even if it has been asked to stop. */
+    boolean isUp(Slot slot) {
         return slot.tasks().stream()
                 .anyMatch(task -> TaskStates.isAvailable(task) && !EffectiveTaskState.isLost(state, task));
     }

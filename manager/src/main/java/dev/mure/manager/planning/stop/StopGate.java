@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -169,9 +170,13 @@ public final class StopGate {
     }
 
     private int slotsDisruptedBy(Stop stop) {
+        // A member whose task is stopping already has not left yet, so it takes a turn too.
+        Predicate<Task> counts = StopRules.of(stop.cause()).limit() == StopRules.Limit.TURNS_OF_MEMBERS
+                ? task -> new Members(state, service).isUp(slotOf(state, task))
+                : this::serves;
         return hasTakenOver(stop)
                 ? 0
-                : (int) stop.tasks().stream().filter(this::serves).map(Task::getSlot).distinct().count();
+                : (int) stop.tasks().stream().filter(counts).map(Task::getSlot).distinct().count();
     }
 
     private boolean hasTakenOver(Stop stop) {

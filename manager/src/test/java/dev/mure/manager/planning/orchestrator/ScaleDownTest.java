@@ -111,6 +111,21 @@ class ScaleDownTest {
         assertThat(new SurplusSlots(web.state(), web.service()).plan()).isEmpty();
     }
 
+    @Test
+    void aMemberThatADrainIsStoppingTakesItsTurn() {
+        Scenario web = members(1).availability("n3", Node.Availability.DRAIN).settle();
+        assertThat(stoppingSlots(web)).isEqualTo("5");
+
+        assertThat(finishStops(web.scale(3))).isEqualTo("5 4");
+    }
+
+    @Test
+    void aMemberThatIsAddedAndRemovedAgainWhileItStopsTakesItsTurn() {
+        Scenario web = members(1).scale(4).settle().scale(5).settle();
+
+        assertThat(finishStops(web.scale(3))).isEqualTo("5 4");
+    }
+
     /** Slots 1 to 3 share a node, and 4 and 5 have one each, so the spread alone would remove 3 and 2. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

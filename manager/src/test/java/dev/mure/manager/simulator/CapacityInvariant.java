@@ -78,6 +78,9 @@ final class CapacityInvariant {
         return ObservedTasks.acceptsTasks(state, node.getId())
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
                 && meetsConstraints(spec, node)
+                && (spec.getPlacement().getMaxReplicas() == 0 || occupants(state, node.getId())
+                        .filter(other -> other.getServiceId().equals(task.getServiceId()))
+                        .count() < spec.getPlacement().getMaxReplicas())
                 && ObservedVolumes.allows(state, task, node.getId())
                 && ObservedWriters.allows(state, task, node.getId())
                 && SimulatedNetworks.hasFreeAddresses(state, node, spec)
@@ -106,17 +109,22 @@ final class CapacityInvariant {
                 || ObservedVolumes.hasDirectoryOn(state, task, node.getId());
     }
 
-    /** True if the node satisfies the spec's placement constraints. */
+    /** True if the node satisfies the spec's constraints, and has its platform and its devices. */
     static boolean meetsConstraints(TaskSpec spec, Node node) {
-        return spec.getPlacement().getConstraintsList().stream().allMatch(constraint -> {
-            boolean equal = constraint.contains("==");
-            String[] operands = constraint.split("[!=]=");
-            return equal == operands[1].equals(switch (operands[0]) {
-                case "node.id" -> node.getId();
-                case "node.hostname" -> node.getName();
-                default -> label(node, operands[0].substring("node.labels.".length()));
-            });
-        });
+        NodeDescription machine = node.getDescription();
+        return spec.getPlacement().getPlatformsList().stream()
+                .allMatch(platform -> platform.getArchitecture().equals(machine.getArchitecture()))
+                && spec.getContainer().getDevicesList().stream()
+                        .allMatch(device -> machine.getDevices().getDevicesList().contains(device.getSource()))
+                && spec.getPlacement().getConstraintsList().stream().allMatch(constraint -> {
+                    boolean equal = constraint.contains("==");
+                    String[] operands = constraint.split("[!=]=");
+                    return equal == operands[1].equals(switch (operands[0]) {
+                        case "node.id" -> node.getId();
+                        case "node.hostname" -> node.getName();
+                        default -> label(node, operands[0].substring("node.labels.".length()));
+                    });
+                });
     }
 
     private static String label(Node node, String key) {

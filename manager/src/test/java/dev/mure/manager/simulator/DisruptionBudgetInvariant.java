@@ -2,17 +2,22 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Node;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checks that updates, rollbacks and drains never take more slots out of service than the disruption budget allows.
@@ -22,8 +27,12 @@ final class DisruptionBudgetInvariant {
 
     private final Map<String, Set<Integer>> disruptedSlots = new HashMap<>();
 
+    /** By service id, the nodes that a drain has taken from a global service with an explicit budget. */
+    private final Map<String, Set<String>> drainedNodes = new HashMap<>();
+
     /** Checks the budget when a running task is stopped and no other task of its slot is running. */
-    void onSlotStopped(ClusterState before, ClusterState after, Service service, int slot) {
+    void onSlotStopped(ClusterState before, ClusterState after, Service service, Task task) {
+        int slot = task.getSlot();
         Set<Integer> slots = disruptedSlots.computeIfAbsent(service.getId(), id -> new TreeSet<>());
         slots.removeIf(number -> !isRecovering(after, service, number));
         slots.add(slot);
@@ -35,18 +44,96 @@ final class DisruptionBudgetInvariant {
                     && !isUnavailable(before, ObservedSlot.of(before, service.getId(), other)));
         }
         if (service.hasMaxUnavailable()) {
-            // With an explicit max-unavailable limit, unavailable slots count whatever the cause, except those that
-            // have only just been refilled.
-            ObservedSlot.existingOf(after, service.getId())
-                    .stream()
-                    .filter(other -> isUnavailable(after, other)
-                            && isUnavailable(before, ObservedSlot.of(before, service.getId(), other.number()))
-                            && ObservedTasks.hasUsableNode(after, other.tasks().getLast()))
-                    .forEach(other -> unavailable.add(other.number()));
+            checkExplicitBudget(before, after, service, task);
+        } else {
+            Invariant.DISRUPTION_BUDGET.check(
+                    unavailable.size() <= Math.max(maxUnavailable(before, service), maxUnavailable(after, service)),
+                    "too many slots are out of service", service.getId(), unavailable);
         }
-        Invariant.DISRUPTION_BUDGET.check(
-                unavailable.size() <= Math.max(maxUnavailable(before, service), maxUnavailable(after, service)),
-                "too many slots are out of service", service.getId(), unavailable);
+    }
+
+    /** Checks the stop of a global task that leaves its node, which only an explicit budget paces. */
+    void onNodeLeft(ClusterState before, ClusterState after, Service service, Task task) {
+        if (service.hasMaxUnavailable()) {
+            checkExplicitBudget(before, after, service, task);
+        }
+    }
+
+    /** A move may exceed an explicit budget, but only while no other slot is down. */
+    void onMoveStopped(ClusterState before, ClusterState after, Service service, Task task) {
+        if (!service.hasMaxUnavailable()) {
+            return;
+        }
+        Set<String> down = outOfService(before, after, service, true);
+        // A plan may be applied in parts, so some of the move's tasks may have stopped already.
+        Set<String> moved = after.tasksOfService(service.getId()).stream()
+                .filter(other -> other.getNodeId().equals(task.getNodeId()))
+                .map(DisruptionBudgetInvariant::place).collect(Collectors.toSet());
+        Invariant.DISRUPTION_BUDGET.check(moved.containsAll(down) || down.size() <= limit(before, after, service),
+                "a move takes too many slots out of service", task, down);
+    }
+
+    private void checkExplicitBudget(ClusterState before, ClusterState after, Service service, Task task) {
+        boolean byRollback = after.rollout(service.getId()).filter(ObservedRollouts::isRollback)
+                .filter(rollback -> rollback.getSlotsList().stream().anyMatch(slot -> slot.getSlot() == task.getSlot()))
+                .isPresent() && !new ObservedRelease(after, service).isUpToDate(task);
+        Set<String> down = outOfService(before, after, service, !byRollback);
+        down.add(place(task));
+        Invariant.DISRUPTION_BUDGET.check(down.size() <= limit(before, after, service),
+                "more slots are out of service than max-unavailable allows", task, down);
+    }
+
+    /**
+     * Returns the slots, or the nodes of a global service, that count against an explicit budget. That is every slot
+     * without an available task, unless the transaction has only just added it.
+     */
+    private Set<String> outOfService(ClusterState before, ClusterState after, Service service,
+            boolean withAbsentNodes) {
+        Set<String> down = new TreeSet<>();
+        for (ObservedSlot slot : ObservedSlot.existingOf(after, service.getId())) {
+            if (!slot.isAvailable(after) && ObservedSlot.of(before, service.getId(), slot.number()).exists()
+                    && (withAbsentNodes || ObservedTasks.hasUsableNode(after, slot.tasks().getLast()))) {
+                down.add(place(slot.tasks().getLast()));
+            }
+        }
+        if (service.hasGlobal()) {
+            after.tasksOfService(service.getId()).stream()
+                    .filter(task -> !ObservedTasks.isReleased(after, task) && !Invariants.slotOf(after, task).exists()
+                            && (withAbsentNodes || ObservedTasks.hasUsableNode(after, task)))
+                    .forEach(task -> down.add(place(task)));
+            down.addAll(withAbsentNodes ? drainedNodes.getOrDefault(service.getId(), Set.of()) : Set.of());
+        }
+        return down;
+    }
+
+    private static String place(Task task) {
+        return task.getOnlyNodeId().isEmpty() ? "slot " + task.getSlot() : task.getOnlyNodeId();
+    }
+
+    /** A percentage refers to all slots, including those that a global service is leaving. */
+    private static int limit(ClusterState before, ClusterState after, Service service) {
+        int slots = Stream.of(before, after).mapToInt(state -> service.hasGlobal()
+                ? (int) state.tasksOfService(service.getId()).stream().mapToInt(Task::getSlot).distinct().count()
+                : ObservedSlot.existingOf(state, service.getId()).size()).max().orElseThrow();
+        return Math.max(1, slotCount(service.getMaxUnavailable(), slots));
+    }
+
+    /** Records the drains of global services, and forgets those that no longer count. Precedes the checks. */
+    void onApplied(ClusterState before, ClusterState after) {
+        for (Service service : after.services()) {
+            if (!service.hasGlobal() || !service.hasMaxUnavailable() || service.getRemoved()) {
+                drainedNodes.remove(service.getId());
+                continue;
+            }
+            Set<String> nodes = drainedNodes.computeIfAbsent(service.getId(), _ -> new TreeSet<>());
+            before.tasksOfService(service.getId()).stream().filter(task -> ObservedTasks.isServing(before, task))
+                    .flatMap(task -> after.task(task.getId()).stream())
+                    .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
+                    .forEach(task -> nodes.add(task.getNodeId()));
+            TaskSpec spec = after.currentRevision(service).orElseThrow().getTask();
+            nodes.removeIf(id -> after.node(id).filter(node -> node.getAvailability() != Node.Availability.ACTIVE
+                    && CapacityInvariant.meetsConstraints(spec, node)).isEmpty());
+        }
     }
 
     /** Drops the slots that have recovered. Called after each transaction. */
@@ -55,6 +142,25 @@ final class DisruptionBudgetInvariant {
         if (slots != null) {
             slots.removeIf(number -> !isRecovering(after, service, number));
         }
+    }
+
+    /**
+     * True if the slots that are down for good may leave no room for another stop. By default, only kept tasks count for
+     * that long.
+     */
+    static boolean isUsedUp(ClusterState state, Service service) {
+        long down = state.tasksOfService(service.getId()).stream().map(Task::getSlot).distinct()
+                .map(number -> ObservedSlot.of(state, service.getId(), number))
+                .filter(slot -> !slot.isAvailable(state))
+                .filter(slot -> service.hasMaxUnavailable()
+                        ? slot.exists() || (service.hasGlobal() && isAbsent(state, slot.pinnedNodeId()))
+                        : slot.tasks().stream().anyMatch(task -> ObservedTasks.isServing(state, task)))
+                .count();
+        return down >= maxUnavailable(state, service);
+    }
+
+    private static boolean isAbsent(ClusterState state, String nodeId) {
+        return state.node(nodeId).isPresent() && !ObservedTasks.acceptsTasks(state, nodeId);
     }
 
     static int maxUnavailable(ClusterState state, Service service) {

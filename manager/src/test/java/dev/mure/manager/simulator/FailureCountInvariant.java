@@ -93,7 +93,7 @@ final class FailureCountInvariant {
 
     /**
      * Handles a rollout write. If the rollout records a failure for a task that has not terminated, the slot's deadline
-     * must have expired.
+     * must have expired, or the task must be kept although it is unhealthy.
      */
     void onRolloutWritten(ClusterState before, ClusterState after, Rollout previous, Rollout rollout) {
         ObservedFailures observed = byRollout.computeIfAbsent(RolloutKey.of(rollout), key -> new ObservedFailures());
@@ -106,6 +106,9 @@ final class FailureCountInvariant {
                     previous.getSlotsList().stream().filter(other -> other.getSlot() == slot.getSlot()).findFirst();
             boolean newlyFailed = !slot.getFailedTaskId().isEmpty()
                     && tracked.filter(other -> !other.getFailedTaskId().isEmpty()).isEmpty();
+            if (before.task(slot.getFailedTaskId()).filter(TaskStates::isKeptUnhealthy).isPresent()) {
+                observed.possible.add(slot.getSlot());
+            }
             if (newlyFailed && RolloutKey.of(previous).equals(RolloutKey.of(rollout))) {
                 long deadline = tracked.map(SlotProgress::getDeadlineClockMillis).orElse(0L);
                 if (deadline > 0 && after.clockMillis() >= deadline) {

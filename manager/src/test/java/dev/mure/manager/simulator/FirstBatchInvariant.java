@@ -62,7 +62,8 @@ final class FirstBatchInvariant {
         }
         List<ObservedSlot> slots = ObservedSlot.existingOf(state, service.getId());
         batch.size = Math.max(batch.size,
-                DisruptionBudgetInvariant.lanes(rollout.getPolicy().getParallelism(), slots.size()));
+                DisruptionBudgetInvariant.lanes(rollout.getPolicy().getParallelism(),
+                        ObservedRollouts.size(state, service, rollout)));
         batch.replacedSlots
                 .retainAll(slots.stream().filter(slot -> ObservedTasks.hasUsableNode(state, slot.tasks().getLast()))
                         .map(ObservedSlot::number).toList());

@@ -11,6 +11,7 @@ import static dev.mure.manager.simulator.SimulationKind.PRIMARIES;
 import static dev.mure.manager.simulator.SimulationKind.PROVISIONAL;
 import static dev.mure.manager.simulator.SimulationKind.RESUMES;
 import static dev.mure.manager.simulator.SimulationKind.SKIPPED;
+import static dev.mure.manager.simulator.SimulationKind.STOPS;
 import static dev.mure.manager.simulator.SimulationKind.TEAMS;
 import static dev.mure.manager.simulator.SimulationKind.WORKERS;
 import static dev.mure.manager.simulator.SimulationKind.WRITERS;
@@ -39,6 +40,14 @@ enum Invariant {
     REPLACED_IN_TURN(HISTORIES),
     MIN_HEALTHY(HISTORIES),
     PAUSE_HOLDS(HISTORIES),
+    PAUSE_HAS_CAUSE(HISTORIES),
+    EMPTY_SLOT_PASSED(STOPS),
+    EXCLUDED_NODES_LAST(STOPS),
+    UNAVAILABLE_LEAVE_FIRST(STOPS),
+    HANDOVER_HOLDS(STOPS),
+    GOOD_RELEASE_COMPLETES(STOPS),
+    GOOD_RELEASE_STABLE(STOPS),
+    TOKEN_PINS_REVISIONS(STOPS),
     PROGRESS_DEADLINE(HISTORIES),
     FAILURE_COUNT(HISTORIES),
     FAILURE_ACTION(HISTORIES),

@@ -35,6 +35,7 @@ final class Invariants {
     private final FirstBatchInvariant firstBatch = new FirstBatchInvariant();
     private final RejectionInvariant rejections = new RejectionInvariant();
     private final EvidenceInvariant evidence = new EvidenceInvariant();
+    private final PauseInvariant pauses = new PauseInvariant();
     private final Set<Transaction> userTransactions = Collections.newSetFromMap(new IdentityHashMap<>());
     /** Tasks that were on a node while it was marked down; they may run concurrently with their successors. */
     private final Set<String> exemptTasks = new HashSet<>();
@@ -100,6 +101,8 @@ final class Invariants {
         services.forEach(id -> rollouts.check(before, after, id, byUser));
         services.forEach(id -> rejections.check(before, after, id, byUser));
         firstBatch.onApplied(after);
+        budget.onApplied(before, after);
+        pauses.onApplied(before, after, byUser);
         evidence.onApplied(before, after, byUser);
         if (!byUser) {
             SimulatedShares.check(before, after);
@@ -224,14 +227,18 @@ final class Invariants {
             return;
         }
         Service service = after.service(task.getServiceId()).orElseThrow();
-        if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
+        if (service.getRemoved() || ObservedTasks.hasLeft(after, task.getNodeId())
+                || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        // A move ignores the budget. It stops a job only if a forced restore had taken that job for lost.
+        // A move stops a job only if a forced restore had taken that job for lost.
         Optional<VolumeMove> move = ObservedVolumes.moveThatStops(after, task);
         if (move.isPresent() && (service.hasJob()
                 ? move.get().getRestore().getForce()
                 : !slotOf(after, task).desiredTasks().isEmpty())) {
+            if (!move.get().hasRestore() && ObservedTasks.isHealthy(task) && !slotOf(after, task).isAvailable(after)) {
+                budget.onMoveStopped(before, after, service, task);
+            }
             return;
         }
         if (service.hasJob() && !ObservedTasks.needsNewerAgent(after, old)) {
@@ -240,7 +247,10 @@ final class Invariants {
                     "a running job stops without a scale-down", task);
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
-            rollouts.checkRemoval(after, service, task);
+            SlotRemovalInvariant.check(before, after, service, task);
+            if (service.hasGlobal() && ObservedTasks.isHealthy(task)) {
+                budget.onNodeLeft(before, after, service, task);
+            }
             return;
         }
         ObservedSlot slot = slotOf(after, task);
@@ -278,10 +288,11 @@ final class Invariants {
             }
             if (!evicted && ObservedTasks.isHealthy(task)) {
                 firstBatch.onReplaced(after, task, served);
+                pauses.onReplaced(before, after, service, task);
             }
         }
         if (ObservedTasks.isHealthy(task) && !served) {
-            budget.onSlotStopped(before, after, service, task.getSlot());
+            budget.onSlotStopped(before, after, service, task);
         }
     }
 
@@ -312,7 +323,10 @@ final class Invariants {
 
     // ---- revisions
 
-    /** Checks that a revision is marked stable only when every slot is running it or has completed it successfully. */
+    /**
+     * Checks that a revision is marked stable only when every slot is running it or has completed it successfully. Slots
+     * that a rollout passes or skips are left out, but one slot must remain.
+     */
     private static void checkStableRevision(ClusterState before, ClusterState after, Revision revision) {
         boolean newlyStable = revision.getStable() && before.revision(revision.getServiceId(), revision.getNumber())
                 .filter(Revision::getStable)
@@ -334,6 +348,7 @@ final class Invariants {
             Invariant.STABLE_HAS_RUN.check(slots.size() == service.getReplicated().getReplicas(),
                     "the slots differ from the replicas", revision);
         }
+        boolean anyRan = false;
         for (ObservedSlot slot : slots) {
             List<Task> tasks = new ArrayList<>(slot.tasks());
             ObservedSlot.of(before, service.getId(), slot.number()).tasks().stream()
@@ -344,8 +359,13 @@ final class Invariants {
                     .anyMatch(task -> ObservedTasks.hasSucceeded(after, task) || ObservedTasks.isServing(after, task)
                             || (TaskStates.isRunning(task) && before.task(task.getId())
                                     .filter(old -> ObservedTasks.fillsSlot(before, old)).isPresent()));
-            Invariant.STABLE_HAS_RUN.check(ran, "a slot does not run the revision", tasks);
+            boolean waitsForNode = !service.hasJob() && (!ObservedTasks.hasUsableNode(after, slot.tasks().getLast())
+                    || slot.findsNoNode(after)
+                    || ObservedSlot.of(before, service.getId(), slot.number()).findsNoNode(before));
+            Invariant.STABLE_HAS_RUN.check(ran || waitsForNode, "a slot does not run the revision", tasks);
+            anyRan |= ran;
         }
+        Invariant.STABLE_HAS_RUN.check(anyRan, "no slot runs the revision", revision);
     }
 
     private static void checkRevisionRemoval(ClusterState before, ClusterState after, String serviceId, long number) {

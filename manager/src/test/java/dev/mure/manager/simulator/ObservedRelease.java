@@ -20,7 +20,7 @@ record ObservedRelease(ClusterState state, Service service) {
         if (service.hasScheduleStatus() || wanted == null || own == null) {
             return false;
         }
-        return areIdentical(own, wanted) || (areIdentical(withoutPlacement(own), withoutPlacement(wanted))
+        return areIdentical(own, wanted) || (areIdentical(withoutNodeSelection(own), withoutNodeSelection(wanted))
                 && state.node(task.getNodeId())
                         .filter(node -> CapacityInvariant.meetsConstraints(wanted.getTask(), node)).isPresent());
     }
@@ -32,8 +32,10 @@ record ObservedRelease(ClusterState state, Service service) {
         return !pushedAgain && first.getTask().equals(second.getTask());
     }
 
-    private static Revision withoutPlacement(Revision revision) {
-        return revision.toBuilder().setTask(revision.getTask().toBuilder().clearPlacement()).build();
+    private static Revision withoutNodeSelection(Revision revision) {
+        Revision.Builder changed = revision.toBuilder();
+        changed.getTaskBuilder().getPlacementBuilder().clearConstraints().clearPlatforms().clearVolumesElsewhere();
+        return changed.build();
     }
 
     boolean isInCurrentRun(Task task) {

@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.Comparator;
@@ -36,6 +37,27 @@ record ObservedSlot(Id id, List<Task> tasks) {
 
     List<Task> otherTasks(Task task) {
         return tasks.stream().filter(other -> !other.getId().equals(task.getId())).toList();
+    }
+
+    /** Returns the node of a global service's slot; empty for any other. */
+    String pinnedNodeId() {
+        return tasks.getLast().getOnlyNodeId();
+    }
+
+    boolean isAvailable(ClusterState state) {
+        return tasks.stream().anyMatch(task -> ObservedTasks.isAvailable(state, task));
+    }
+
+    /** True if a node that is up has one of the slot's tasks, or has yet to restart it. */
+    boolean hasNode(ClusterState state) {
+        return tasks.stream().filter(task -> TaskStates.isDesired(task) || !TaskStates.isTerminal(task))
+                .flatMap(task -> state.node(task.getNodeId()).stream())
+                .anyMatch(node -> node.getState() != NodeState.NODE_STATE_DOWN);
+    }
+
+    /** True if the slot has no node, and its waiting task may fit on none. */
+    boolean findsNoNode(ClusterState state) {
+        return !hasNode(state) && tasks.stream().anyMatch(task -> ObservedTasks.isUnschedulable(state, task));
     }
 
     /** Returns the task that was given up last, for a slot without desired tasks. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.simulator;
 
 import dev.mure.features.NewFields;
+import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
@@ -49,6 +50,19 @@ final class ObservedTasks {
         return TaskStates.isDesired(task) && isRunning(state, task);
     }
 
+    static boolean isAvailable(ClusterState state, Task task) {
+        return isServing(state, task) && isHealthy(task);
+    }
+
+    static boolean isPrimary(ClusterState state, Task task) {
+        return isAvailable(state, task) && task.getStatus().getContainer().getPrimary();
+    }
+
+    /** True if the task waits for a node, and may fit on none. */
+    static boolean isUnschedulable(ClusterState state, Task task) {
+        return TaskStates.isDesired(task) && isUnassigned(task) && !CapacityInvariant.isSchedulable(state, task);
+    }
+
     /** True if the task serves, or is expected to. */
     static boolean fillsSlot(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task);
@@ -66,9 +80,16 @@ final class ObservedTasks {
                         .contains(spec(state, task).getRestart().getCondition());
     }
 
+    /** True once the handover of a node that leaves the cluster is over. All of its tasks then stop. */
+    static boolean hasLeft(ClusterState state, String nodeId) {
+        return state.node(nodeId).filter(node -> node.getLeaving() && node.getAvailability() == Node.Availability.DRAIN)
+                .isPresent();
+    }
+
     static boolean acceptsTasks(ClusterState state, String nodeId) {
         Node node = state.node(nodeId).orElse(Node.getDefaultInstance());
-        return node.getState() == NodeState.NODE_STATE_READY && node.getAvailability() == Node.Availability.ACTIVE;
+        return node.getState() == NodeState.NODE_STATE_READY && node.getAvailability() == Node.Availability.ACTIVE
+                && !node.getDescription().getShuttingDown();
     }
 
     /** False for a global service's task on a node that is down, paused or drained. Updates skip its slot. */
@@ -89,7 +110,7 @@ final class ObservedTasks {
         return (task.getRestartRequested() && !TaskStates.isTerminal(task)) || mustLeaveNode(state, task);
     }
 
-    /** True if the task's node is drained, is too old for it, or no longer meets its constraints. */
+    /** True if the task's node is drained, hands over, is too old for it, or no longer meets its constraints. */
     private static boolean mustLeaveNode(ClusterState state, Task task) {
         Node node = state.node(task.getNodeId()).orElse(null);
         if (node == null || TaskStates.isTerminal(task)) {
@@ -103,7 +124,11 @@ final class ObservedTasks {
         }
         boolean keptByUpdate =
                 task.getRevision() != service.getRevision() && new ObservedRelease(state, service).isUpToDate(task);
-        return node.getAvailability() == Node.Availability.DRAIN || needsNewerAgent(state, task)
+        boolean handsOver = node.getLeaving()
+                ? node.getState() != NodeState.NODE_STATE_DOWN
+                : node.getDescription().getShuttingDown() && !PersistentData.isUsedBy(spec);
+        return node.getAvailability() == Node.Availability.DRAIN
+                || (handsOver && service.hasReplicated() && !service.hasJob()) || needsNewerAgent(state, task)
                 || !(keptByUpdate || CapacityInvariant.meetsConstraints(spec, node));
     }
 }

@@ -20,16 +20,23 @@ final class ObservedWriters {
         Mount mount = ObservedTasks.spec(state, task).getContainer().getMounts(0);
         List<Task> others = state.tasksOfService(task.getServiceId()).stream()
                 .filter(other -> other.getSlot() != task.getSlot()).toList();
+        boolean isShared = isOnSharedStorage(state, task, mount);
         boolean isExtra = task.getOnlyNodeId().isEmpty()
-                && ObservedTasks.spec(state, task).getPlacement().getMaxReplicas() != 1
+                && (isShared || ObservedTasks.spec(state, task).getPlacement().getMaxReplicas() != 1)
                 && state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
                         .noneMatch(own -> hasHadNode(state, own))
                 && others.stream().anyMatch(other -> hasHadNode(state, other)
                         || (TaskStates.isDesired(other) && other.getSlot() < task.getSlot()));
         return !isExtra && others.stream()
-                .filter(other -> TaskStates.occupiesNode(other) && other.getNodeId().equals(nodeId))
+                .filter(other -> TaskStates.occupiesNode(other) && (isShared || other.getNodeId().equals(nodeId)))
                 .noneMatch(other -> ObservedTasks.spec(state, other).getContainer().getMountsList().stream()
                         .anyMatch(used -> used.getSource().equals(mount.getSource())));
+    }
+
+    private static boolean isOnSharedStorage(ClusterState state, Task task, Mount mount) {
+        return state.revisionsOf(task.getServiceId()).stream()
+                .flatMap(revision -> revision.getBindRecord().getSurvey().getGroupsList().stream())
+                .anyMatch(group -> group.getCopy().getShared() && group.getCopy().getPath().equals(mount.getSource()));
     }
 
     private static boolean hasHadNode(ClusterState state, Task task) {

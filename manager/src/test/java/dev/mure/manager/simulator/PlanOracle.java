@@ -167,7 +167,7 @@ final class PlanOracle {
                 Task task = tasks.get(slot);
                 if (task != null && !task.getId().equals(old.getId())) {
                     outcome.replaced().add(slot);
-                } else if (task == null && service.hasReplicated()) {
+                } else if (task == null && !(service.hasGlobal() && service.hasJob())) {
                     outcome.removed().add(slot);
                 }
             });

@@ -8,6 +8,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
@@ -21,7 +22,7 @@ import java.util.Optional;
 
 /**
  * Checks that some time after the last fault the cluster has converged to the desired state, and every rollout
- * has finished or paused with a reason.
+ * has finished or paused. {@link PauseInvariant} has checked the cause of each pause as it began.
  */
 final class Quiescence {
 
@@ -78,7 +79,7 @@ final class Quiescence {
             } else if (current.awaitsEarlierRun()) {
                 simulation.trace().log(() -> "job " + service.getId() + " waits for a node that stays down");
             } else if (service.hasJob()) {
-                SimulatedJobs.inspect(state, service, problems);
+                SimulatedJobs.inspect(state, service, simulation.files().hadRestartPolicyChange(service), problems);
             } else {
                 inspect(state, service, problems);
                 SimulatedNetworks.inspect(state, service, problems);
@@ -111,6 +112,11 @@ final class Quiescence {
         boolean updateWaits = updateAwaitsMove(state, service);
         rollout.filter(update -> ObservedRollouts.isInProgress(update) && !updateWaits)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
+        if (rollout.filter(update -> update.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PRIMARY).isPresent()
+                && state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> ObservedTasks.isPrimary(state, task))) {
+            problems.add(service.getId() + " still waits for the primary that it has");
+        }
         boolean mayBeOutdated = rollout.filter(ObservedRollouts::isPaused).isPresent();
         for (ObservedSlot slot : slots) {
             String pinnedNode = slot.tasks().getLast().getOnlyNodeId();
@@ -159,7 +165,16 @@ final class Quiescence {
         for (Node node : state.nodes()) {
             boolean hasSlot = nodes.contains(node.getId());
             boolean eligible = CapacityInvariant.meetsConstraints(spec, node);
-            if (!hasSlot && eligible && ObservedTasks.acceptsTasks(state, node.getId())) {
+            // An unfinished rollout has yet to add and give up the nodes in which its release differs from another.
+            boolean leftToRollout = state.rollout(service.getId()).filter(rollout -> !rollout.hasCompletedAt())
+                    .filter(rollout -> hasSlot || !ObservedRollouts.isRollback(rollout)).isPresent()
+                    && state.revisionsOf(service.getId()).stream()
+                            .anyMatch(other -> CapacityInvariant.meetsConstraints(other.getTask(), node) != eligible);
+            boolean serves = slots.stream()
+                    .anyMatch(slot -> slot.pinnedNodeId().equals(node.getId()) && slot.isAvailable(state));
+            boolean mayStay = serves && ((!eligible && leftToRollout)
+                    || (service.hasMaxUnavailable() && DisruptionBudgetInvariant.isUsedUp(state, service)));
+            if (!hasSlot && eligible && !leftToRollout && ObservedTasks.acceptsTasks(state, node.getId())) {
                 problems.add(service.getId() + " is missing on " + node.getId());
             }
             // Global tasks leave last. The other tasks' own checks decide whether those may still be there.
@@ -167,7 +182,8 @@ final class Quiescence {
                     .stream()
                     .filter(TaskStates::occupiesNode).flatMap(task -> state.service(task.getServiceId()).stream())
                     .anyMatch(other -> other.hasJob() || !other.hasGlobal());
-            if (hasSlot && (!eligible || (node.getAvailability() == Node.Availability.DRAIN && !othersRemain))) {
+            if (hasSlot && !mayStay
+                    && (!eligible || (node.getAvailability() == Node.Availability.DRAIN && !othersRemain))) {
                 problems.add(service.getId() + " is still on " + node.getId() + ", which it has to leave");
             }
         }
@@ -186,15 +202,17 @@ final class Quiescence {
         boolean allLongRunning =
                 desired.stream().allMatch(task -> image(state, service, task.getRevision()).isLongRunning());
         // A task stays pending if no node can run it, even alongside the task that it replaces.
-        boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
-        // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
+        boolean unschedulable = desired.stream().anyMatch(task -> ObservedTasks.isUnschedulable(state, task));
         boolean evictionDue =
                 service.hasReplicated() && desired.stream().anyMatch(task -> ObservedTasks.mustBeReplaced(state, task));
+        boolean evictionWaits = evictionDue && (unschedulable || DisruptionBudgetInvariant.isUsedUp(state, service));
         // A slot that retains its old task for a share stage stays as it is, even on a drained node.
         boolean retainsOldTask = desired.size() == 2 && state.rollout(service.getId())
                 .filter(rollout -> ObservedRollouts.hasSharesAhead(rollout)).isPresent();
-        if (desired.size() > 1 && allLongRunning && !retainsOldTask
-                && !(evictionDue && (service.hasMaxUnavailable() || unschedulable))) {
+        // A hold keeps the old task of a start-first slot too.
+        boolean isHeld =
+                desired.size() == 2 && state.rollout(service.getId()).filter(ObservedRollouts::isHeld).isPresent();
+        if (desired.size() > 1 && allLongRunning && !retainsOldTask && !evictionWaits && !isHeld) {
             problems.add(name + " is held twice");
         }
         boolean noDesiredTask = desired.isEmpty();
@@ -208,27 +226,13 @@ final class Quiescence {
                                 && hasLiveContainer(task))) {
             problems.add(name + " does not run");
         }
-        if (allLongRunning && evictionDue && !retainsOldTask && !service.hasMaxUnavailable()
-                && !hasUnschedulableTask(state, service)) {
+        if (allLongRunning && evictionDue && !retainsOldTask && !evictionWaits) {
             problems.add(name + " is still on a node that it has to leave");
         }
         if (!mayBeOutdated
                 && !(noDesiredTask ? slot.lastDesired().stream() : desired.stream()).allMatch(current::isUpToDate)) {
             problems.add(name + " is not on the current revision");
         }
-    }
-
-    /**
-     * True if any task of the service is unschedulable. Such a task also blocks the eviction of the others, because
-     * they move a few at a time.
-     */
-    private static boolean hasUnschedulableTask(ClusterState state, Service service) {
-        return state.tasksOfService(service.getId()).stream().anyMatch(task -> isUnschedulable(state, task));
-    }
-
-    private static boolean isUnschedulable(ClusterState state, Task task) {
-        return TaskStates.isDesired(task) && ObservedTasks.isUnassigned(task)
-                && !CapacityInvariant.isSchedulable(state, task);
     }
 
     private static boolean mayStayTerminated(ClusterState state, Task task) {
@@ -252,6 +256,9 @@ final class Quiescence {
     private static void inspect(ClusterState state, SimulatedAgent agent, List<String> problems) {
         if (agent.isDead()) {
             return;
+        }
+        if (agent.isShuttingDown() || state.node(agent.nodeId()).filter(Node::getLeaving).isPresent()) {
+            problems.add(agent.nodeId() + " has yet to reboot or leave");
         }
         if (!agent.isConnected()) {
             problems.add(agent.nodeId() + " is not connected");

@@ -5,7 +5,6 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.EndpointSpec;
-import dev.mure.v1.Node;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
@@ -14,7 +13,6 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
@@ -62,7 +60,8 @@ final class RolloutInvariants {
         boolean sameRollout = previous.getToRevision() == rollout.getToRevision()
                 && previous.getStartedClockMillis() == rollout.getStartedClockMillis();
         if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()
-                && !returnsToItsShareStage(previous, rollout) && !repeatsLostStage(after, previous, rollout)) {
+                && !returnsToItsShareStage(previous, rollout) && !repeatsLostStage(after, previous, rollout)
+                && !needsNoPrimaryAnyMore(after, service, previous)) {
             checkDeadlineReset(before, after, previous, rollout);
         }
     }
@@ -130,7 +129,7 @@ final class RolloutInvariants {
         }
         Invariant.REPLACED_IN_TURN.check(ObservedRollouts.isInProgress(rollout),
                 "slots start although the rollout is not in progress", newlyStarted, rollout);
-        int size = ObservedSlot.existingOf(after, rollout.getServiceId()).size();
+        int size = ObservedRollouts.size(after, service, rollout);
         UpdateConfig policy = rollout.getPolicy();
         long delay = Durations.toMillis(policy.getDelay());
         long occupied = rollout.getSlotsList()
@@ -138,7 +137,9 @@ final class RolloutInvariants {
                 .filter(slot -> slot.getStartedClockMillis() > 0 && (slot.getSettledClockMillis() == 0
                         || after.clockMillis() < slot.getSettledClockMillis() + delay))
                 .map(slot -> ObservedSlot.of(after, rollout.getServiceId(), slot.getSlot()))
-                .filter(slot -> slot.exists() && ObservedTasks.hasUsableNode(after, slot.tasks().getLast()))
+                .filter(slot -> slot.exists()
+                        ? ObservedTasks.hasUsableNode(after, slot.tasks().getLast())
+                        : isSlotGivenUp(rollout, slot.number()))
                 .count();
         Invariant.PARALLELISM.check(occupied <= DisruptionBudgetInvariant.lanes(policy.getParallelism(), size),
                 "too many slots are in progress", rollout);
@@ -148,6 +149,10 @@ final class RolloutInvariants {
                 limit -> Invariant.STAGE_LIMIT.check(startedSlots <= limit, "slots start beyond the stage", rollout));
     }
 
+    private static boolean isSlotGivenUp(Rollout rollout, int number) {
+        return rollout.getSlotsList().stream().anyMatch(slot -> slot.getSlot() == number && slot.getExcluded());
+    }
+
     private static boolean isBetweenTasks(ClusterState state, ObservedSlot slot) {
         return slot.tasks().stream()
                 .anyMatch(task -> !TaskStates.isDesired(task) && !ObservedTasks.isReleased(state, task))
@@ -155,7 +160,7 @@ final class RolloutInvariants {
     }
 
     /** Returns the number of slots that may be started before the rollout has to pause. */
-    private static OptionalInt stageLimit(Rollout rollout, int size) {
+    static OptionalInt stageLimit(Rollout rollout, int size) {
         IntStream steps = IntStream.of(rollout.getStepUntilSlots()).filter(slots -> slots > 0);
         if (rollout.getPromoted()) {
             return steps.min();
@@ -182,7 +187,8 @@ final class RolloutInvariants {
                     .stream()
                     .noneMatch(other -> other.getSlot() == slot.getSlot() && other.getGood());
             boolean carriedOver = previous.getStartedClockMillis() != rollout.getStartedClockMillis();
-            if (newlyHealthy && !carriedOver) {
+            boolean givenUp = service.hasGlobal() && !ObservedSlot.of(after, service.getId(), slot.getSlot()).exists();
+            if (newlyHealthy && !carriedOver && !givenUp) {
                 boolean healthy = ObservedSlot.of(after, service.getId(), slot.getSlot()).tasks().stream()
                         .filter(current::isUpToDate)
                         .anyMatch(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE || (TaskStates
@@ -214,13 +220,14 @@ final class RolloutInvariants {
         }
         if (ObservedRollouts.isPaused(previous) && previous.getToRevision() == service.getRevision()) {
             boolean monitored = previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
-                    || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
+                    || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE || ObservedRollouts.isHeld(previous);
             Invariant.PAUSE_HOLDS.check(
                     monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()),
                     "a pause changes by itself", previous, rollout);
             Invariant.PAUSE_HOLDS.check(
                     state != RolloutState.ROLLOUT_STATE_UPDATING || returnsToItsShareStage(previous, rollout)
-                            || (monitored && repeatsLostStage(after, previous, rollout)),
+                            || (monitored && repeatsLostStage(after, previous, rollout))
+                            || needsNoPrimaryAnyMore(after, service, previous),
                     "an update resumes by itself", previous);
         }
         boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
@@ -244,6 +251,17 @@ final class RolloutInvariants {
                         .reduce(revision.getTask(), (task, file) -> file.applyTo(task), (_, task) -> task)
                         .equals(target.getTask()));
         Invariant.TARGET_HAS_RUN.check(hasRun, "the target never ran in all slots", target);
+    }
+
+    /** True if the update was paused for lack of a primary, and has one now, no such command, or no task left to stop. */
+    private static boolean needsNoPrimaryAnyMore(ClusterState state, Service service, Rollout previous) {
+        List<Task> tasks = state.tasksOfService(service.getId());
+        return previous.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PRIMARY
+                && (!PauseInvariant.hasPrimaryCommand(state, service)
+                        || tasks.stream().anyMatch(task -> ObservedTasks.isPrimary(state, task))
+                        || tasks.stream()
+                                .filter(task -> TaskStates.isDesired(task) && ObservedTasks.hasUsableNode(state, task))
+                                .allMatch(new ObservedRelease(state, service)::isUpToDate));
     }
 
     /** True if a rollout continues only to regain the tasks of the share stage at which it was paused. */
@@ -292,11 +310,14 @@ final class RolloutInvariants {
                 .filter(TaskStates::isRunning)
                 .anyMatch(task -> after.clockMillis() - task.getStatus().getRunningClockMillis() < ObservedRollouts
                         .monitorMillis(rollout.getPolicy()));
+        boolean waitedForPrimary = previous.getNoPrimaryClockMillis() > 0
+                && PauseInvariant.hasPrimaryCommand(before, after.service(rollout.getServiceId()).orElseThrow());
         boolean waitsForStop =
                 waitsForStop(before, before, rollout.getServiceId())
                         || waitsForStop(before, after, rollout.getServiceId());
         Invariant.PROGRESS_DEADLINE.check(
-                healthy > healthyBefore || canaryFinished || finished || delayedByMove || onProbation || waitsForStop,
+                healthy > healthyBefore || canaryFinished || finished || delayedByMove || onProbation || waitsForStop
+                        || waitedForPrimary,
                 "the deadline moves without progress", rollout);
         Invariant.PROGRESS_DEADLINE.check(
                 deadline - after.clockMillis() <= configuredMillis(after, rollout)
@@ -318,10 +339,14 @@ final class RolloutInvariants {
 
     /**
      * True if a task has yet to start, while a process of its service or of a removed one is being stopped. The task may
-     * have been created and replaced since the state {@code before}, as in a fallback to stop-first.
+     * have been created and replaced since the state {@code before}, as in a fallback to stop-first. A node that is given
+     * up is waited for without such a task.
      */
     private static boolean waitsForStop(ClusterState before, ClusterState state, String serviceId) {
-        return state.tasksOfService(serviceId).stream()
+        boolean givesUpNode = state.tasksOfService(serviceId).stream().anyMatch(task -> !task.getOnlyNodeId().isEmpty()
+                && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE
+                && !ObservedTasks.isReleased(state, task));
+        return givesUpNode || state.tasksOfService(serviceId).stream()
                 .filter(task -> TaskStates.isDesired(task) || before.task(task.getId()).isEmpty())
                 .anyMatch(task -> !TaskStates.hasStarted(task))
                 && state.services().stream().filter(owner -> owner.getRemoved() || owner.getId().equals(serviceId))
@@ -355,7 +380,8 @@ final class RolloutInvariants {
         boolean leftOver = before.task(predecessor.get().getId())
                 .filter(old -> !TaskStates.isDesired(old) || (existing && !ObservedTasks.fillsSlot(after, old)))
                 .isPresent();
-        Invariant.REPLACED_IN_TURN.check(leftOver || isSlotStarted(rollout, task.getSlot()),
+        Invariant.REPLACED_IN_TURN.check(leftOver || isSlotStarted(rollout, task.getSlot())
+                || isPassed(before, after, service.get(), task),
                 "a new task starts before its slot's turn", task);
         boolean paused = rollout.filter(ObservedRollouts::isPaused).isPresent()
                 && rollout(before, service.get()).filter(ObservedRollouts::isPaused).isPresent();
@@ -397,7 +423,7 @@ final class RolloutInvariants {
                 .filter(candidate -> candidate.desiredTasks().stream()
                         .anyMatch(slotTask -> !current.isUpToDate(slotTask)))
                 .count();
-        int size = ObservedSlot.existingOf(after, service.getId()).size();
+        int size = ObservedRollouts.size(after, service, rollout.orElseThrow());
         Invariant.START_FIRST.check(
                 slotsWithExtraTask <= DisruptionBudgetInvariant
                         .lanes(rollout.orElseThrow().getPolicy().getParallelism(), size),
@@ -416,26 +442,22 @@ final class RolloutInvariants {
         }
     }
 
-    /** Checks that a slot is removed only if it is in excess or, for a global service, if it has to leave its node. */
-    void checkRemoval(ClusterState after, Service service, Task task) {
-        if (service.hasReplicated()) {
-            Invariant.STOP_HAS_REASON.check(
-                    ObservedSlot.existingOf(after, service.getId()).size() >= service.getReplicated().getReplicas(),
-                    "a service is scaled down too far", task);
-        } else {
-            TaskSpec spec = after.currentRevision(service).map(Revision::getTask).orElseThrow();
-            Invariant.STOP_HAS_REASON.check(after.node(task.getOnlyNodeId())
-                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN
-                            && CapacityInvariant.meetsConstraints(spec, node))
-                    .isEmpty(), "a global task leaves an eligible node", task);
-        }
+    /** A passed slot needs no turn. An update replaces its task only after all other slots. */
+    private static boolean isPassed(ClusterState before, ClusterState after, Service service, Task task) {
+        ObservedRelease current = new ObservedRelease(after, service);
+        return rollout(after, service).isPresent() && Invariants.slotOf(after, task).findsNoNode(after)
+                && (ObservedRollouts.isRollback(rollout(after, service).orElseThrow())
+                        || before.tasksOfService(service.getId()).stream()
+                                .filter(other -> ObservedTasks.isServing(before, other)
+                                        && ObservedTasks.hasUsableNode(before, other))
+                                .allMatch(current::isUpToDate));
     }
 
     private static Optional<Rollout> rollout(ClusterState state, Service service) {
         return state.rollout(service.getId()).filter(update -> update.getToRevision() == service.getRevision());
     }
 
-    private static boolean isSlotStarted(Optional<Rollout> rollout, int slot) {
+    static boolean isSlotStarted(Optional<Rollout> rollout, int slot) {
         return rollout.stream()
                 .flatMap(update -> update.getSlotsList().stream())
                 .anyMatch(progress -> progress.getSlot() == slot && progress.getStartedClockMillis() > 0);

@@ -116,6 +116,27 @@ final class SimulatedAgent {
         simulation.timeline().after(random.nextInt(random.nextBoolean() ? 1_000 : 30_000), this::recover);
     }
 
+    /** Announces a shutdown, and restarts the machine after the handover. */
+    void reboot(long handoverMillis) {
+        if (dead || !connected || description.getShuttingDown()) {
+            return;
+        }
+        Coverage.record("reboot");
+        description = description.toBuilder().setShuttingDown(true).build();
+        disconnect();
+        connect();
+        simulation.timeline().after(handoverMillis, () -> {
+            crashHost();
+            disconnect();
+            restartAs(description.toBuilder().clearShuttingDown().build());
+            simulation.timeline().after(random.nextInt(10_000), this::recover);
+        });
+    }
+
+    boolean isShuttingDown() {
+        return description.getShuttingDown();
+    }
+
     void recover() {
         if (dead) {
             return;
@@ -345,7 +366,7 @@ final class SimulatedAgent {
         }
         container.acknowledged = task.getStatus().getState();
         container.acknowledgedStatus = task.getStatus().getContainer();
-        container.hasHooks = specOf(state, task).getPreStopCount() > 0;
+        container.hooks = specOf(state, task).getPreStopList();
         container.roleQuery = RoleQueries.of(state, task);
         if (container.roleQuery != 0 && container.roleQuery != container.answeredRoleQuery) {
             container.answeredRoleQuery = container.roleQuery;
@@ -455,7 +476,8 @@ final class SimulatedAgent {
             container.stopping = true;
             simulation.traffic().checkStop(container.task.getId());
             long time = container.isAlive() ? simulation.faults().stopTime() : random.nextInt(20);
-            if (container.isAlive() && container.hasHooks) {
+            if (container.isAlive() && !container.hooks.isEmpty()) {
+                container.failedHook = SimulatedHandovers.failureOf(container.hooks.getFirst());
                 container.hooksBegun = true;
                 time += simulation.faults().hookTime();
                 scheduleReport();

@@ -3,35 +3,46 @@ package dev.mure.manager.simulator;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.service.ControlRollout;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RestartSlot;
+import dev.mure.manager.operations.service.RollbackService;
+import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.judging.FailingRevisions;
-import dev.mure.manager.planning.rollback.RollbackTargets;
-import dev.mure.manager.planning.rollout.Rollback;
-import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.planning.service.CurrentSpec;
 import dev.mure.manager.planning.service.RolloutStates;
 import dev.mure.manager.planning.task.EffectiveTaskState;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.state.spec.FileReference;
-import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.spec.StoredSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
+import dev.mure.v1.AbortRollout;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.PauseRollout;
+import dev.mure.v1.PromoteRollout;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ResumeRollout;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;
+import dev.mure.v1.StepRollout;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateServiceRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +59,7 @@ final class SimulatedClient {
     private static final int MAX_REPLICAS = 6;
     /** Above the tags of random updates. */
     private static final int FINAL_TAG = 1_000;
+    private static final int MAX_FINAL_UPDATES = 6;
 
     private final Simulation simulation;
     private final IdSource ids;
@@ -59,28 +71,48 @@ final class SimulatedClient {
         this.random = simulation.random();
     }
 
+    /** Returns the requests that a run must have got past their checks. */
+    static List<String> goals() {
+        return Stream.of(CreateService.class, UpdateService.class, RollbackService.class, ControlRollout.class,
+                RestartSlot.class, RemoveService.class).map(request -> "accepted " + request.getSimpleName()).toList();
+    }
+
     void performRandomAction() {
         simulation.withLeader(leader -> leader.decideForUser(this::decide));
     }
 
     /** Updates each service that has a domain to a revision whose tasks run, and fail every request. */
     void releaseFailingRevisions() {
-        simulation.withLeader(leader -> leader.decideForUser((state, _) -> {
+        simulation.withLeader(leader -> leader.decideForUser((state, nowMillis) -> {
             List<Mutation> mutations = new ArrayList<>();
-            for (Service service : state.services()) {
-                if (FailingRevisions.servesRequests(service)) {
-                    long next = nextRevision(state, service);
-                    while (SimulatedShares.errorRate(service.getId(), next) < 1) {
-                        next++;
+            for (Service service : state.services().stream().filter(FailingRevisions::servesRequests).toList()) {
+                // A revision's number decides whether it fails, so updates are superseded until one does.
+                for (int tag = FINAL_TAG; tag < FINAL_TAG + MAX_FINAL_UPDATES; tag++) {
+                    ClusterState next = NextState.of(state, mutations, nowMillis);
+                    Service latest = next.service(service.getId()).orElseThrow();
+                    if (tag > FINAL_TAG && SimulatedShares.errorRate(latest.getId(), latest.getRevision()) == 1) {
+                        break;
                     }
-                    TaskSpec.Builder spec = state.currentRevision(service).orElseThrow().getTask().toBuilder();
-                    spec.getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(FINAL_TAG));
-                    Mutation revision = revision(service.getId(), next, spec.build());
-                    mutations.addAll(updateMutations(state, service, revision, next));
+                    TaskSpec.Builder spec = next.currentRevision(latest).orElseThrow().getTask().toBuilder();
+                    spec.getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(tag));
+                    mutations.addAll(request(next, nowMillis, update(latest, spec.build(), ResolvedImage.NONE)));
                 }
             }
             return mutations;
         }));
+    }
+
+    /** Returns the mutations of a request; none if it is rejected. */
+    private List<Mutation> request(ClusterState state, long nowMillis, Decision<?> decision) {
+        String name = decision.getClass().getSimpleName();
+        try {
+            List<Mutation> mutations = decision.decide(state, nowMillis).mutations();
+            Coverage.record("accepted " + name);
+            return mutations;
+        } catch (RejectedException e) {
+            simulation.trace().log(() -> "rejected: " + name + ": " + e.getMessage());
+            return List.of();
+        }
     }
 
     private List<Mutation> decide(ClusterState state, long nowMillis) {
@@ -102,13 +134,15 @@ final class SimulatedClient {
         }
         List<Service> services = state.services().stream().filter(service -> !service.getRemoved()).toList();
         if (services.isEmpty() || (services.size() < MAX_SERVICES && random.nextInt(10) == 0)) {
-            return create(state, List.of());
+            return request(state, nowMillis, create(state, List.of()));
         }
         Service service = services.get(random.nextInt(services.size()));
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
         if (simulation.removals().shouldReplace(spec)) {
-            return Stream.concat(Stream.of(put(service.toBuilder().setRemoved(true))),
-                    create(state, spec.getContainer().getMountsList()).stream()).toList();
+            List<Mutation> removal = request(state, nowMillis, new RemoveService(service.getId()));
+            ClusterState next = NextState.of(state, removal, nowMillis);
+            return Stream.concat(removal.stream(),
+                    request(next, nowMillis, create(next, spec.getContainer().getMountsList())).stream()).toList();
         }
         if (service.hasScheduleStatus()) {
             return random.nextBoolean()
@@ -116,42 +150,42 @@ final class SimulatedClient {
                     : setAvailability(state);
         }
         if (simulation.jobs().shouldDisrupt(service)) {
-            return disruptJob(state, service, spec);
+            return disruptJob(state, service, spec, nowMillis);
         }
+        return changeService(state, service, spec, nowMillis);
+    }
+
+    private List<Mutation> changeService(ClusterState state, Service service, TaskSpec spec, long nowMillis) {
         Optional<Rollout> rollout = state.rollout(service.getId());
         int roll = random.nextInt(100);
         if (rollout.filter(RolloutStates::isPaused).isPresent() && roll < 35) {
-            return controlPausedRollout(state, service, nowMillis);
+            return control(state, service, controlOfPausedRollout(), nowMillis);
         } else if (rollout.filter(RolloutStates::isInProgress).isPresent() && roll < 25) {
-            return controlActiveRollout(state, service, nowMillis);
+            return control(state, service, controlOfActiveRollout(), nowMillis);
         } else if (roll < 50) {
-            return update(state, service, SimulatedImage.random(random).tagged(random.nextInt(1000)));
+            return request(state, nowMillis, update(service, randomChange(state, service, spec), ResolvedImage.NONE));
         } else if (roll < 54) {
-            return updateToEarlierSpec(state, service);
+            return request(state, nowMillis, updateToEarlierSpec(state, service));
         } else if (roll < 62) {
             return service.hasJob() ? List.of() : rollBack(state, service, nowMillis);
         } else if (roll < 74) {
             return service.hasGlobal()
                     ? setAvailability(state)
-                    : List.of(put(service.toBuilder().setReplicated(randomReplicas())));
+                    : request(state, nowMillis,
+                            update(service.toBuilder().setReplicated(randomReplicas()).build(), spec,
+                                    ResolvedImage.NONE));
         } else if (roll < 82) {
-            return service.hasJob() ? List.of() : List.of(put(withRandomPolicies(service.toBuilder())));
+            return service.hasJob()
+                    ? List.of()
+                    : request(state, nowMillis,
+                            update(withRandomPolicies(service.toBuilder()).build(), spec, ResolvedImage.NONE));
         } else if (roll < 88 && service.hasReplicated() && !service.hasJob()) {
-            return restartSlot(state, service, nowMillis);
+            String slot = service.getName() + "." + (1 + random.nextInt(service.getReplicated().getReplicas() + 1));
+            return request(state, nowMillis, new RestartSlot(slot, ids));
         } else if (roll < 97) {
             return setAvailability(state);
         }
-        return random.nextInt(2) == 0 ? List.of(put(service.toBuilder().setRemoved(true))) : List.of();
-    }
-
-    private List<Mutation> restartSlot(ClusterState state, Service service, long nowMillis) {
-        String slot = service.getName() + "." + (1 + random.nextInt(service.getReplicated().getReplicas() + 1));
-        try {
-            return new RestartSlot(slot, ids).decide(state, nowMillis).mutations();
-        } catch (RejectedException e) {
-            simulation.trace().log(() -> "rejected: " + e.getMessage());
-            return List.of();
-        }
+        return random.nextInt(2) == 0 ? request(state, nowMillis, new RemoveService(service.getId())) : List.of();
     }
 
     // ---- services
@@ -159,7 +193,7 @@ final class SimulatedClient {
     /**
      * @param mounts the mounts of the service that the new one replaces, if any
      */
-    private List<Mutation> create(ClusterState state, List<Mount> mounts) {
+    private CreateService create(ClusterState state, List<Mount> mounts) {
         String id = "s" + ids.next();
         SimulatedImage image = random.nextInt(4) == 0 ? SimulatedImage.random(random) : SimulatedImage.GOOD;
         Service.Builder service = withRandomPolicies(Service.newBuilder().setId(id).setName(id).setRevision(1));
@@ -178,164 +212,126 @@ final class SimulatedClient {
         spec.getContainerBuilder().addArgs(id);
         simulation.networks().randomize(state, spec);
         simulation.files().randomize(state, spec);
-        if (random.nextInt(4) == 0) {
+        if (random.nextInt(simulation.handovers().isPresent() ? 3 : 4) == 0) {
             service.setGlobal(GlobalMode.getDefaultInstance());
         } else {
             service.setReplicated(randomReplicas());
         }
         simulation.jobs().randomize(service, spec);
         simulation.schedules().randomize(service);
-        return List.of(revision(id, 1, spec.build()), put(service));
+        simulation.handovers().filter(_ -> !service.hasJob()).ifPresent(handovers -> handovers.randomize(spec));
+        simulation.resources().randomizeDistribution(service, spec);
+        return new CreateService(id, StoredSpec.of(service.build()).setTask(spec).build(),
+                new RequestLogin(Optional.empty()), ResolvedImage.NONE);
     }
 
-    private List<Mutation> update(ClusterState state, Service service, String image) {
-        TaskSpec.Builder spec = state.currentRevision(service).map(Revision::getTask).orElseThrow().toBuilder();
+    /** Returns the request that gives the service the settings of this copy of it, and the task spec. */
+    private static UpdateService update(Service service, TaskSpec task, ResolvedImage image) {
+        return new UpdateService(UpdateServiceRequest.newBuilder().setService(service.getId())
+                .setSpecVersion(service.getSpecVersion()).setSpec(StoredSpec.of(service).setTask(task)).build(), image);
+    }
+
+    private TaskSpec randomChange(ClusterState state, Service service, TaskSpec current) {
+        TaskSpec.Builder spec = current.toBuilder();
         if (random.nextInt(4) == 0) {
             spec.setRestart(randomRestartPolicy());
         }
         if (!simulation.resources().shouldKeepImage()) {
-            spec.getContainerBuilder().setImage(image);
+            spec.getContainerBuilder().setImage(SimulatedImage.random(random).tagged(random.nextInt(1000)));
         }
         simulation.resources().mutate(spec);
         simulation.versions().randomize(spec);
         simulation.volumes().mutate(spec);
         simulation.networks().randomize(state, spec);
         simulation.files().randomize(state, spec);
+        simulation.handovers().filter(_ -> !service.hasJob() && random.nextInt(8) == 0)
+                .ifPresent(handovers -> handovers.randomize(spec));
         SimulatedJobs.normalize(service.toBuilder(), spec);
-        long next = nextRevision(state, service);
-        return updateMutations(state, service, revision(service.getId(), next, spec.build()), next);
+        return spec.build();
     }
 
     /**
      * Drains or relabels the node of a running job, or changes only the job's placement. Neither may run the job again.
      */
-    private List<Mutation> disruptJob(ClusterState state, Service job, TaskSpec spec) {
+    private List<Mutation> disruptJob(ClusterState state, Service job, TaskSpec spec, long nowMillis) {
         if (random.nextBoolean()) {
             Node.Availability availability = random.nextBoolean() ? Node.Availability.DRAIN : Node.Availability.ACTIVE;
             return state.tasksOfService(job.getId()).stream()
-                    .filter(task -> EffectiveTaskState.mayBeRunning(state, task))
+                    .filter(task -> EffectiveTaskState.mayBeRunning(state, task) && isMember(state, task.getNodeId()))
                     .findFirst()
                     .map(task -> List.of(setAvailability(state, task.getNodeId(), availability)))
                     .orElseGet(() -> setAvailability(state));
         }
         TaskSpec.Builder changed = spec.toBuilder();
         simulation.resources().randomizePlacement(changed);
-        long next = nextRevision(state, job);
-        return changed.getPlacement().equals(spec.getPlacement())
-                ? List.of()
-                : updateMutations(state, job, revision(job.getId(), next, changed.build()), next);
+        return request(state, nowMillis, update(job, changed.build(), ResolvedImage.NONE));
     }
 
     /**
      * Updates the service to an earlier spec, so that tasks which still run that spec are clean. Choosing the current
      * spec simulates a tag that was pushed again.
      */
-    private List<Mutation> updateToEarlierSpec(ClusterState state, Service service) {
+    private UpdateService updateToEarlierSpec(ClusterState state, Service service) {
         Revision old = randomRevision(state, service);
-        long next = nextRevision(state, service);
-        if (old.getNumber() == service.getRevision()) {
-            Revision retagged = Revision.newBuilder()
-                    .setServiceId(service.getId())
-                    .setNumber(next)
-                    .setTask(old.getTask())
-                    .setImageDigest("sha256:" + next)
-                    .setTagMoved(true)
-                    .build();
-            return updateMutations(state, service, Mutation.newBuilder().setPutRevision(retagged).build(), next);
-        }
-        return updateMutations(state, service, revision(service.getId(), next, old.getTask()), next);
-    }
-
-    /**
-     * Returns the mutations of an update. An existing rollout is either removed with it, or left for the planner to
-     * detect as superseded.
-     */
-    private List<Mutation> updateMutations(ClusterState state, Service service, Mutation revision, long number) {
-        List<Mutation> mutations = new ArrayList<>();
-        CurrentSpec current = new CurrentSpec(state, service);
-        Mutation.Builder continued = revision.toBuilder();
-        if (current.continuesRun(revision.getPutRevision().getTask())) {
-            continued.getPutRevisionBuilder().setContinuesRun(current.run());
-        }
-        mutations.add(continued.build());
-        mutations.add(put(service.toBuilder().setRevision(number)));
-        if (random.nextBoolean() && state.rollout(service.getId()).isPresent()) {
-            mutations.add(Mutation.newBuilder().setRemoveRollout(service.getId()).build());
-        }
-        return mutations;
+        return update(service, old.getTask(), old.getNumber() == service.getRevision()
+                ? new ResolvedImage(Optional.of("sha256:%064x".formatted(state.index())), List.of())
+                : ResolvedImage.NONE);
     }
 
     private List<Mutation> rollBack(ClusterState state, Service service, long nowMillis) {
-        boolean byDefault = random.nextBoolean();
-        Optional<Revision> target =
-                byDefault
-                        ? new RollbackTargets(state, service).manualTarget()
-                        : Optional.of(randomRevision(state, service));
-        if (target.isEmpty() || target.get().getNumber() == service.getRevision()) {
-            return List.of();
-        }
-        List<Mutation> mutations = Rollback.manuallyTo(state, service, target.get(),
-                new RollbackTargets(state, service).undoTarget().equals(target), nowMillis);
-        if (byDefault) {
-            simulation.invariants().rejections().expectDefaultTarget(mutations.getFirst().getPutRollout());
+        long target = random.nextBoolean() ? 0 : randomRevision(state, service).getNumber();
+        List<Mutation> mutations = request(state, nowMillis, new RollbackService(
+                RollbackServiceRequest.newBuilder().setService(service.getId()).setToRevision(target).build()));
+        if (target == 0) {
+            mutations.stream().filter(Mutation::hasPutRollout).map(Mutation::getPutRollout)
+                    .forEach(simulation.invariants().rejections()::expectDefaultTarget);
         }
         return mutations;
     }
 
     private Revision randomRevision(ClusterState state, Service service) {
-        List<Revision> revisions = state.revisionsOf(service.getId())
-                .stream()
-                .filter(revision -> TaskNetworks.firstMissing(state, revision.getTask()).isEmpty()
-                        && FileReference.firstMissing(state, revision.getTask()).isEmpty())
-                .toList();
+        List<Revision> revisions = List.copyOf(state.revisionsOf(service.getId()));
         return revisions.get(random.nextInt(revisions.size()));
-    }
-
-    private static long nextRevision(ClusterState state, Service service) {
-        return 1 + state.revisionsOf(service.getId())
-                .stream()
-                .mapToLong(Revision::getNumber)
-                .reduce(service.getRevision(), Math::max);
     }
 
     // ---- rollouts
 
-    private List<Mutation> controlPausedRollout(ClusterState state, Service service, long nowMillis) {
-        return mutations(switch (random.nextInt(10)) {
-            case 0 -> RolloutControl.pause(state, service, nowMillis);
-            case 1 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
-            case 2 -> RolloutControl.promote(state, service, nowMillis);
-            case 3 -> RolloutControl.set(state, service, randomRolloutChanges());
-            case 4, 5 -> abort(state, service, nowMillis);
-            default -> RolloutControl.resume(state, service, nowMillis);
-        });
+    private ControlRolloutRequest.Builder controlOfPausedRollout() {
+        ControlRolloutRequest.Builder request = ControlRolloutRequest.newBuilder();
+        return switch (random.nextInt(10)) {
+            case 0 -> request.setPause(PauseRollout.getDefaultInstance());
+            case 1 -> request.setStep(StepRollout.newBuilder().setSlots(1 + random.nextInt(3)));
+            case 2 -> request.setPromote(PromoteRollout.getDefaultInstance());
+            case 3 -> request.setSet(randomRolloutChanges());
+            case 4, 5 -> request.setAbort(AbortRollout.getDefaultInstance());
+            default -> request.setResume(ResumeRollout.getDefaultInstance());
+        };
     }
 
-    private List<Mutation> controlActiveRollout(ClusterState state, Service service, long nowMillis) {
-        return mutations(switch (random.nextInt(7)) {
-            case 0, 1 -> RolloutControl.pause(state, service, nowMillis);
-            case 2 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
-            case 3 -> RolloutControl.promote(state, service, nowMillis);
-            case 4 -> abort(state, service, nowMillis);
-            default -> RolloutControl.set(state, service, randomRolloutChanges());
-        });
+    private ControlRolloutRequest.Builder controlOfActiveRollout() {
+        ControlRolloutRequest.Builder request = ControlRolloutRequest.newBuilder();
+        return switch (random.nextInt(7)) {
+            case 0, 1 -> request.setPause(PauseRollout.getDefaultInstance());
+            case 2 -> request.setStep(StepRollout.newBuilder().setSlots(1 + random.nextInt(3)));
+            case 3 -> request.setPromote(PromoteRollout.getDefaultInstance());
+            case 4 -> request.setAbort(AbortRollout.getDefaultInstance());
+            default -> request.setSet(randomRolloutChanges());
+        };
     }
 
-    /** Aborts the rollout and checks that the target is a revision that is known to have worked. */
-    private RolloutControl.Outcome abort(ClusterState state, Service service, long nowMillis) {
-        RolloutControl.Outcome outcome = RolloutControl.abort(state, service, nowMillis);
-        for (Mutation mutation : mutations(outcome)) {
-            if (mutation.hasPutService()) {
-                ClusterState next = NextState.of(state, mutations(outcome), nowMillis);
+    /** Also checks that an abort returns to a revision that is known to have worked. */
+    private List<Mutation> control(ClusterState state, Service service, ControlRolloutRequest.Builder request,
+            long nowMillis) {
+        List<Mutation> mutations =
+                request(state, nowMillis, new ControlRollout(request.setService(service.getId()).build()));
+        for (Mutation mutation : mutations) {
+            if (request.hasAbort() && mutation.hasPutService()) {
+                ClusterState next = NextState.of(state, mutations, nowMillis);
                 simulation.invariants().rollouts().checkHasRun(next,
                         next.currentRevision(mutation.getPutService()).orElseThrow());
             }
         }
-        return outcome;
-    }
-
-    private static List<Mutation> mutations(RolloutControl.Outcome outcome) {
-        return outcome instanceof RolloutControl.Outcome.Changed(var mutations) ? mutations : List.of();
+        return mutations;
     }
 
     private SetRollout randomRolloutChanges() {
@@ -359,7 +355,14 @@ final class SimulatedClient {
         Node.Availability[] availabilities = {Node.Availability.ACTIVE, Node.Availability.ACTIVE,
             Node.Availability.PAUSE, Node.Availability.DRAIN};
         SimulatedAgent agent = simulation.agents().get(random.nextInt(simulation.agents().size()));
-        return List.of(setAvailability(state, agent.nodeId(), availabilities[random.nextInt(availabilities.length)]));
+        return isMember(state, agent.nodeId())
+                ? List.of(setAvailability(state, agent.nodeId(), availabilities[random.nextInt(availabilities.length)]))
+                : List.of();
+    }
+
+    /** False once the node has begun to leave, after which users cannot change its availability. */
+    static boolean isMember(ClusterState state, String nodeId) {
+        return state.node(nodeId).filter(node -> !node.getLeaving()).isPresent();
     }
 
     Mutation setAvailability(ClusterState state, String node, Node.Availability availability) {
@@ -375,16 +378,6 @@ final class SimulatedClient {
 
     // ---- specs
 
-    private static Mutation put(Service.Builder service) {
-        return Mutation.newBuilder().setPutService(service).build();
-    }
-
-    private static Mutation revision(String serviceId, long number, TaskSpec spec) {
-        return Mutation.newBuilder()
-                .setPutRevision(Revision.newBuilder().setServiceId(serviceId).setNumber(number).setTask(spec))
-                .build();
-    }
-
     private ReplicatedMode randomReplicas() {
         return ReplicatedMode.newBuilder()
                 .setReplicas(
@@ -397,10 +390,7 @@ final class SimulatedClient {
         simulation.traffic().randomize(service);
         simulation.networks().randomize(service);
         simulation.shares().randomize(service);
-        return simulation.files()
-                .makeValid(random.nextInt(3) == 0
-                        ? service.setMaxUnavailable(randomShare(4))
-                        : service.clearMaxUnavailable());
+        return random.nextInt(3) == 0 ? service.setMaxUnavailable(randomShare(4)) : service.clearMaxUnavailable();
     }
 
     private UpdateConfig randomUpdateConfig() {
@@ -409,7 +399,7 @@ final class SimulatedClient {
         UpdateConfig.Order[] orders =
                 {UpdateConfig.Order.STOP_FIRST, UpdateConfig.Order.START_FIRST, UpdateConfig.Order.AUTO};
         UpdateConfig.Builder config = UpdateConfig.newBuilder()
-                .setParallelism(randomShare(4))
+                .setParallelism(random.nextInt(5) == 0 ? Share.newBuilder().setCount(0).build() : randomShare(4))
                 .setMonitor(randomDuration(1, 6_000))
                 .setFailureAction(actions[random.nextInt(actions.length)])
                 .setOrder(orders[random.nextInt(orders.length)])
@@ -432,16 +422,20 @@ final class SimulatedClient {
                 config.setCanaryWait(randomDuration(1, 10_000));
             }
         }
-        for (int stages = random.nextInt(8); stages > 5; stages--) {
-            config.addPauseAfter(randomShare(5));
+        if (random.nextInt(4) == 0) {
+            Share first = randomShare(5);
+            config.addPauseAfter(first);
+            if (first.hasCount() && random.nextBoolean()) {
+                config.addPauseAfterBuilder().setCount(first.getCount() + 1 + random.nextInt(2));
+            }
         }
         return config.build();
     }
 
     private Share randomShare(int max) {
         return random.nextInt(4) == 0
-                ? Share.newBuilder().setPercent(random.nextInt(101)).build()
-                : Share.newBuilder().setCount(random.nextInt(max)).build();
+                ? Share.newBuilder().setPercent(1 + random.nextInt(100)).build()
+                : Share.newBuilder().setCount(1 + random.nextInt(max - 1)).build();
     }
 
     private Duration randomDuration(int min, int max) {

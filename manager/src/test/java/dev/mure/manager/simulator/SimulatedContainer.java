@@ -4,10 +4,13 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ContainerStatus.ProvisionalHealth;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.FailedHook;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import java.util.List;
 
 /** A container of a simulated agent, with the last desired state received for it. */
 final class SimulatedContainer {
@@ -34,8 +37,9 @@ final class SimulatedContainer {
     /** Id of the operation in progress (prepare, start, stop); a newer one cancels the older. */
     long operationId;
     boolean stopping;
-    /** True if the latest assignment has stop hooks. */
-    boolean hasHooks;
+    /** The stop hooks of the latest assignment. */
+    List<LifecycleHook> hooks = List.of();
+    FailedHook failedHook = FailedHook.getDefaultInstance();
     boolean hooksBegun;
     /** True if a process was ever started. */
     boolean started;
@@ -63,7 +67,11 @@ final class SimulatedContainer {
     }
 
     ContainerStatus status() {
-        return ContainerStatus.newBuilder().setStarted(started).setProvisionalHealth(health).setHooksBegun(hooksBegun)
+        ContainerStatus.Builder status = ContainerStatus.newBuilder();
+        if (failedHook.getNumber() > 0) {
+            status.setFailedHook(failedHook);
+        }
+        return status.setStarted(started).setProvisionalHealth(health).setHooksBegun(hooksBegun)
                 .setPrimary(primary && isAlive()).setUnhealthy(unhealthy && isAlive())
                 .setAnsweredRoleQuery(answeredRoleQuery).build();
     }

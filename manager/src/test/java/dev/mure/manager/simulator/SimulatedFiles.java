@@ -19,11 +19,9 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Revision;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.Service;
-import dev.mure.v1.Share;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
-import dev.mure.v1.UpdateConfig;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -115,50 +113,19 @@ final class SimulatedFiles {
         return FileTarget.newBuilder().setName("target" + number).setUid("0").setGid("0").setMode(0444).build();
     }
 
-    /**
-     * Makes the service pass validation, because the Control API validates the whole service again when one of its
-     * secrets changes.
-     */
-    Service.Builder makeValid(Service.Builder service) {
-        if (!inUse) {
-            return service;
-        }
-        if (service.hasMaxUnavailable()) {
-            service.setMaxUnavailable(atLeastOne(service.getMaxUnavailable()));
-        }
-        return service.setUpdate(makeValid(service.getUpdate())).setRollback(makeValid(service.getRollback()));
-    }
-
-    private static UpdateConfig makeValid(UpdateConfig config) {
-        UpdateConfig.Builder builder = config.toBuilder().clearPauseAfter();
-        config.getPauseAfterList().stream().limit(1).forEach(share -> builder.addPauseAfter(atLeastOne(share)));
-        if (config.hasCanary()) {
-            builder.setCanary(atLeastOne(config.getCanary()));
-        }
-        return config.getParallelism().hasPercent()
-                ? builder.setParallelism(atLeastOne(config.getParallelism())).build()
-                : builder.build();
-    }
-
-    private static Share atLeastOne(Share share) {
-        return share.hasPercent()
-                ? Share.newBuilder().setPercent(Math.max(1, share.getPercent())).build()
-                : Share.newBuilder().setCount(Math.max(1, share.getCount())).build();
-    }
-
     // ---- checks
 
     /** Checks the versions and references after each transaction. */
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
-        if (!inUse) {
-            return;
-        }
         for (Mutation mutation : transaction.getMutationsList()) {
-            if (mutation.hasPutObject()) {
+            if (inUse && mutation.hasPutObject()) {
                 checkNewVersion(before, after, mutation.getPutObject());
             } else if (mutation.hasPutRevision()) {
                 checkReferencesUnchanged(before, mutation.getPutRevision());
             }
+        }
+        if (!inUse) {
+            return;
         }
         for (Service service : after.services()) {
             if (!service.getRemoved()) {

@@ -81,7 +81,7 @@ final class SimulatedJobs {
     }
 
     /** Adds the problems that remain at quiescence, when every slot that can succeed must have succeeded. */
-    static void inspect(ClusterState state, Service service, List<String> problems) {
+    static void inspect(ClusterState state, Service service, boolean hadOtherRestartPolicy, List<String> problems) {
         List<ObservedSlot> slots = ObservedSlot.existingOf(state, service.getId());
         ObservedRelease current = new ObservedRelease(state, service);
         boolean completes = completes(state, service, service.getRevision());
@@ -109,7 +109,8 @@ final class SimulatedJobs {
                     && slot.tasks().stream().noneMatch(current::isInCurrentRun);
             boolean done = isDone(state, service, slot.number());
             boolean mayRemainIncomplete = slot.lastDesired()
-                    .filter(task -> current.isInCurrentRun(task) && mayRemainIncomplete(state, task))
+                    .filter(task -> current.isInCurrentRun(task)
+                            && (hadOtherRestartPolicy || mayRemainIncomplete(state, task)))
                     .isPresent();
             if (finished && !queued && !done && !mayRemainIncomplete) {
                 problems.add("job " + service.getId() + "." + slot.number() + " was abandoned");

@@ -141,7 +141,8 @@ final class SimulatedNetworks {
             if (number > 0) {
                 Invariant.NODE_NUMBERS.check(numbers.add(number), "two nodes share a number", number);
             }
-            before.node(node.getId()).map(Node::getMeshNumber).filter(old -> old > 0)
+            before.node(node.getId()).map(Node::getMeshNumber)
+                    .filter(old -> old > 0 && !(node.getLeaving() && number == 0))
                     .ifPresent(old -> Invariant.NODE_NUMBERS.check(number == old, "a node's number changes",
                             node.getId()));
         }

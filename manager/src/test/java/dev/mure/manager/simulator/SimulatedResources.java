@@ -2,10 +2,10 @@ package dev.mure.manager.simulator;
 
 import dev.mure.v1.Label;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.Placement;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ResourceAmounts;
 import dev.mure.v1.Resources;
+import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Random;
@@ -19,11 +19,16 @@ final class SimulatedResources {
     private static final long CPU = 1_000_000_000L;
     private static final long MEMORY = 64L << 20;
     private static final int FIRST_PORT = 8_000;
+    private static final String DEVICE = "/dev/kvm";
 
     private final Random random;
     private final boolean scarce;
 
-    SimulatedResources(long seed) {
+    private final boolean diverse;
+
+    /** @param diverse true if nodes also differ in platforms and devices, and services spread or limit their replicas */
+    SimulatedResources(long seed, boolean diverse) {
+        this.diverse = diverse;
         scarce = seed % 2 != 0;
         random = new Random(~seed);
     }
@@ -34,12 +39,16 @@ final class SimulatedResources {
         if (scarce) {
             description.setNanoCpus((1 + random.nextInt(4)) * CPU).setMemoryBytes((1 + random.nextInt(8)) * MEMORY);
         }
+        if (diverse) {
+            description.setOs("linux").setArchitecture(randomArchitecture()).getDevicesBuilder()
+                    .addAllDevices(random.nextInt(3) > 0 ? List.of(DEVICE) : List.of());
+        }
         return description.build();
     }
 
     /** Returns the labels for a node update, which are usually the current ones. */
     List<Label> labels(List<Label> current) {
-        if (!scarce || random.nextInt(3) > 0) {
+        if (!(scarce || diverse) || random.nextInt(3) > 0) {
             return current;
         }
         return switch (random.nextInt(3)) {
@@ -55,7 +64,7 @@ final class SimulatedResources {
 
     /** True if an update should keep the image and change only the requirements. */
     boolean shouldKeepImage() {
-        return scarce && random.nextInt(4) == 0;
+        return (scarce || diverse) && random.nextInt(4) == 0;
     }
 
     /** Sets random requirements for a new service. */
@@ -65,10 +74,47 @@ final class SimulatedResources {
             randomizePorts(spec);
             randomizePlacement(spec);
         }
+        if (diverse && random.nextInt(3) == 0) {
+            randomizeNodes(spec);
+        }
+    }
+
+    /** Randomly spreads or limits the replicas of a new service. */
+    void randomizeDistribution(Service.Builder service, TaskSpec.Builder spec) {
+        if (!diverse || !service.hasReplicated()) {
+            return;
+        }
+        if (random.nextInt(3) == 0) {
+            spec.getPlacementBuilder().setMaxReplicas(1 + random.nextInt(2));
+        }
+        if (random.nextInt(3) == 0) {
+            spec.getPlacementBuilder().addPreferencesBuilder().getSpreadBuilder()
+                    .setSpreadDescriptor("node.labels.zone");
+        }
+    }
+
+    /** Selects nodes by a constraint, a platform or a device. */
+    private void randomizeNodes(TaskSpec.Builder spec) {
+        spec.getContainerBuilder().clearDevices();
+        randomizePlacement(spec);
+        switch (random.nextInt(4)) {
+            case 0 -> spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux")
+                    .setArchitecture(randomArchitecture());
+            case 1 -> spec.getContainerBuilder().addDevicesBuilder().setSource(DEVICE).setTarget(DEVICE)
+                    .setPermissions("rwm");
+            default -> {}
+        }
+    }
+
+    private String randomArchitecture() {
+        return random.nextInt(3) == 0 ? "arm64" : "amd64";
     }
 
     /** Randomly changes one requirement in an update. */
     void mutate(TaskSpec.Builder spec) {
+        if (diverse && random.nextInt(3) == 0) {
+            randomizeNodes(spec);
+        }
         if (!scarce) {
             return;
         }
@@ -102,7 +148,7 @@ final class SimulatedResources {
     }
 
     void randomizePlacement(TaskSpec.Builder spec) {
-        spec.clearPlacement();
+        spec.getPlacementBuilder().clearConstraints().clearPlatforms().clearVolumesElsewhere();
         switch (random.nextInt(10)) {
             case 0 -> constrain(spec, "node.labels.zone==a");
             case 1 -> constrain(spec, "node.labels.zone!=a");
@@ -114,6 +160,6 @@ final class SimulatedResources {
     }
 
     private static void constrain(TaskSpec.Builder spec, String constraint) {
-        spec.setPlacement(Placement.newBuilder().addConstraints(constraint));
+        spec.getPlacementBuilder().addConstraints(constraint);
     }
 }

@@ -149,6 +149,7 @@ final class SimulatedShares {
         boolean allReplaced = oldTasks.stream()
                 .allMatch(task -> TaskStates.isRunning(task) && !ObservedTasks.isLost(after, task)
                         && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
+                        && !ObservedTasks.hasLeft(after, task.getNodeId())
                         && after.tasksOfSlot(service.getId(), task.getSlot()).stream()
                                 .filter(TaskStates::isDesired).allMatch(current::isUpToDate)
                         && !isPredecessorServing(after, task));
@@ -168,7 +169,7 @@ final class SimulatedShares {
     private static List<Task> oldTasksThatServed(ClusterState before, ClusterState after, Service service) {
         ObservedRelease current = new ObservedRelease(after, service);
         return before.tasksOfService(service.getId()).stream()
-                .filter(task -> !current.isUpToDate(task) && ObservedTasks.isServing(before, task))
+                .filter(task -> !current.isUpToDate(task) && ObservedTasks.isAvailable(before, task))
                 .flatMap(task -> after.task(task.getId()).stream())
                 .toList();
     }

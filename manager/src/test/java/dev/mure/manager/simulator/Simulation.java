@@ -65,6 +65,7 @@ final class Simulation {
     private final SimulatedVersions versions;
     private final SimulatedVolumes volumes;
     private final Optional<SimulatedMoves> moves;
+    private final Optional<SimulatedHandovers> handovers;
     private final SimulatedNetworks networks;
     private final SimulatedFiles files;
     private final SimulatedStacks stacks;
@@ -90,23 +91,29 @@ final class Simulation {
 
     /** @param withMoves true if services have volumes, which users move and restore */
     Simulation(long seed, boolean traced, boolean withMoves) {
-        this(new Random(seed), seed, traced, withMoves);
+        this(new Random(seed), seed, traced, withMoves, false);
+    }
+
+    /** Creates a history as {@link StopSimulationTest} describes it. */
+    static Simulation withAllStops(long seed, boolean traced, boolean withMoves) {
+        return new Simulation(new Random(seed), seed, traced, withMoves, true);
     }
 
     /** Creates a history without faults, which {@link #start} begins and the caller drives. */
     static Simulation ofPlainCluster(long seed, boolean traced) {
-        Simulation simulation = new Simulation(new Random(seed), PLAIN_CLUSTER_SEED, traced, false);
+        Simulation simulation = new Simulation(new Random(seed), PLAIN_CLUSTER_SEED, traced, false, false);
         simulation.faults.stop();
         return simulation;
     }
 
     /** @param seed selects the features of the history, and seeds their own random sources */
-    private Simulation(Random random, long seed, boolean traced, boolean withMoves) {
+    private Simulation(Random random, long seed, boolean traced, boolean withMoves, boolean withAllStops) {
+        handovers = withAllStops ? Optional.of(new SimulatedHandovers(this, seed)) : Optional.empty();
         moves = withMoves ? Optional.of(new SimulatedMoves(this, seed)) : Optional.empty();
         this.random = random;
         trace = new Trace(traced, timeline);
         faults = new FaultMix(random);
-        resources = new SimulatedResources(seed);
+        resources = new SimulatedResources(seed, withAllStops);
         jobs = new SimulatedJobs(seed);
         extendsNodeGrace = seed != PLAIN_CLUSTER_SEED && seed % 7 == 0;
         schedules = new SimulatedSchedules(this, seed);
@@ -247,6 +254,12 @@ final class Simulation {
             faultMillis += 30_000;
             moves.get().start(faultMillis);
         }
+        if (handovers.isPresent()) {
+            faultMillis += 8_000;
+            handovers.get().tick();
+            new SimulatedShutdowns(this, random.nextLong()).schedule(faultMillis);
+            new PlannedRollbacks(this, random.nextLong()).schedule(faultMillis);
+        }
         scheduleFaults(faultMillis);
         while (timeline.step(faultMillis)) {
             runPeriodicChecks();
@@ -256,7 +269,10 @@ final class Simulation {
         if (plannerOutage.isActive()) {
             recoverFromPlannerOutage();
         }
-        if (log.state().services().stream().anyMatch(FailingRevisions::servesRequests)) {
+        if (handovers.isPresent()) {
+            new GoodReleases(this).releaseAll();
+            converge();
+        } else if (log.state().services().stream().anyMatch(FailingRevisions::servesRequests)) {
             // During the faults, users rarely leave an update alone until its end.
             client.releaseFailingRevisions();
             timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
@@ -325,6 +341,7 @@ final class Simulation {
         boolean allActive = random.nextBoolean();
         withLeader(current -> current.decideForUser((state, now) -> agents.stream()
                 .filter(agent -> allActive || agent == agents.getLast())
+                .filter(agent -> SimulatedClient.isMember(state, agent.nodeId()))
                 .map(agent -> client.setAvailability(state, agent.nodeId(), Node.Availability.ACTIVE))
                 .toList()));
     }
@@ -474,6 +491,10 @@ final class Simulation {
 
     Optional<SimulatedMoves> moves() {
         return moves;
+    }
+
+    Optional<SimulatedHandovers> handovers() {
+        return handovers;
     }
 
     SimulatedNetworks networks() {

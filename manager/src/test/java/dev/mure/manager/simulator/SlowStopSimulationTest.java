@@ -118,7 +118,7 @@ class SlowStopSimulationTest {
             Invariant.HOOKS_APPLY_IN_PLACE.check(state().service(SERVICE).orElseThrow().getRevision() == revision,
                     "a change of hooks creates a revision", revision);
             containers().filter(SimulatedContainer::isAlive).forEach(container -> Invariant.HOOKS_APPLY_IN_PLACE
-                    .check(container.hasHooks == wanted, "a task keeps its old hooks", container.task));
+                    .check(container.hooks.isEmpty() != wanted, "a task keeps its old hooks", container.task));
         }
 
         private void toggleDrain() {

@@ -62,7 +62,11 @@ public final class Trace {
             case PUT_SERVICE ->
                     "service " + mutation.getPutService().getId() + " r" + mutation.getPutService().getRevision()
                             + " x" + mutation.getPutService().getReplicated().getReplicas()
-                            + (mutation.getPutService().getRemoved() ? " removed" : "") + " "
+                            + (mutation.getPutService().getRemoved() ? " removed" : "")
+                            + (mutation.getPutService().hasMaxUnavailable()
+                                    ? " budget " + describe(mutation.getPutService().getMaxUnavailable())
+                                    : "")
+                            + " "
                             + mutation.getPutService().getUpdate().toString().replaceAll("\\s+", " ");
             case PUT_REVISION -> "revision " + mutation.getPutRevision().getNumber() + " "
                     + mutation.getPutRevision().getTask().toString().replaceAll("\\s+", " ");

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 public final class EventReplay {
 
     private final Set<String> existing = new TreeSet<>();
+    private final Set<String> created = new TreeSet<>();
 
     public void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         for (Event event : transaction.getEventsList()) {
@@ -23,8 +24,13 @@ public final class EventReplay {
             }
             String subject = event.getType() + ' ' + event.getId();
             switch (event.getAction()) {
-                case "create" -> assertThat(existing.add(subject)).as("%s is new", subject).isTrue();
+                case "create" -> {
+                    assertThat(existing.add(subject)).as("%s is new", subject).isTrue();
+                    created.add(subject);
+                }
                 case "remove" -> assertThat(existing.remove(subject)).as("%s existed", subject).isTrue();
+                // The tasks of a removed service still run their hooks.
+                case "hook-failed" -> assertThat(created).as("the service has existed").contains(subject);
                 default -> assertThat(existing).as("the updated object exists").contains(subject);
             }
         }

@@ -11,6 +11,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.VolumeMove;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -157,6 +158,23 @@ final class DisruptionBudgetInvariant {
                         : slot.tasks().stream().anyMatch(task -> ObservedTasks.isServing(state, task)))
                 .count();
         return down >= maxUnavailable(state, service);
+    }
+
+    /** True if the move waits after its first copy, because its tasks exceed an explicit budget while another slot is down. */
+    static boolean holdsMove(ClusterState state, VolumeMove move) {
+        if (move.getPhase() != VolumeMove.Phase.COPYING || move.hasRestore()) {
+            return false;
+        }
+        return state.services().stream().filter(Service::hasMaxUnavailable).anyMatch(service -> {
+            List<ObservedSlot> slots = ObservedSlot.existingOf(state, service.getId());
+            long down = slots.stream().filter(slot -> !slot.isAvailable(state)).count();
+            long moved = slots.stream().filter(slot -> slot.tasks().stream()
+                    .anyMatch(task -> ObservedTasks.isAvailable(state, task)
+                            && task.getNodeId().equals(move.getSourceNodeId())
+                            && ObservedVolumes.movesOf(state, task).anyMatch(move::equals)))
+                    .count();
+            return down > 0 && moved > 0 && down + moved > maxUnavailable(state, service);
+        });
     }
 
     private static boolean isAbsent(ClusterState state, String nodeId) {

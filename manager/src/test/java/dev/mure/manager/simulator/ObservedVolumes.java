@@ -60,6 +60,12 @@ final class ObservedVolumes {
                 && List.of("", move.getSourceNodeId(), move.getTargetNodeId()).contains(task.getNodeId()));
     }
 
+    /** True if such a move is past its first copy, until which it holds up nothing. */
+    static boolean isFenced(ClusterState state, Task task) {
+        return awaitsMove(state, task) && movesOf(state, task)
+                .anyMatch(move -> isActive(move) && move.getPhase() != VolumeMove.Phase.COPYING);
+    }
+
     static boolean wasRestoredSince(ClusterState state, Task task, long millis) {
         return movesOf(state, task).anyMatch(move -> move.hasRestore() && move.getPhase() == VolumeMove.Phase.COMPLETED
                 && move.getTargetNodeId().equals(task.getNodeId()) && move.getEndedClockMillis() > millis);

@@ -107,7 +107,7 @@ final class Quiescence {
         // A move that is left waits for a target that stays down. So do its slots, and an update of their service.
         List<ObservedSlot> fenced =
                 slots.stream().filter(
-                        slot -> slot.desiredTasks().stream().anyMatch(task -> ObservedVolumes.awaitsMove(state, task)))
+                        slot -> slot.desiredTasks().stream().anyMatch(task -> ObservedVolumes.isFenced(state, task)))
                         .toList();
         boolean updateWaits = updateAwaitsMove(state, service);
         rollout.filter(update -> ObservedRollouts.isInProgress(update) && !updateWaits)
@@ -134,7 +134,7 @@ final class Quiescence {
     static boolean updateAwaitsMove(ClusterState state, Service service) {
         return state.rollout(service.getId()).filter(ObservedRollouts::isInProgress).isPresent()
                 && state.tasksOfService(service.getId()).stream()
-                        .anyMatch(task -> TaskStates.isDesired(task) && ObservedVolumes.awaitsMove(state, task));
+                        .anyMatch(task -> TaskStates.isDesired(task) && ObservedVolumes.isFenced(state, task));
     }
 
     /**

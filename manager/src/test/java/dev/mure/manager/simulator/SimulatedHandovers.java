@@ -6,6 +6,7 @@ import dev.mure.v1.FailedHook;
 import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import java.util.List;
@@ -86,9 +87,21 @@ final class SimulatedHandovers {
         if (keeps && isFault(3)) {
             Member member = pick(members);
             member.agent.reportKept(member.container, !member.container.unhealthy);
+            // Random requests rarely scale down while a task is kept.
+            if (member.container.unhealthy && random.nextInt(3) == 0) {
+                simulation.timeline().after(random.nextInt(1_000),
+                        () -> simulation.updateIfAccepted(member.container.task.getServiceId(),
+                                SimulatedHandovers::removeReplica));
+            }
         }
         members.stream().filter(member -> !keeps && member.container.unhealthy)
                 .forEach(member -> member.agent.reportKept(member.container, false));
+    }
+
+    private static void removeReplica(ServiceSpec.Builder spec) {
+        if (spec.getReplicated().getReplicas() > 1) {
+            spec.getReplicatedBuilder().setReplicas(spec.getReplicated().getReplicas() - 1);
+        }
     }
 
     private boolean isFault(int oneIn) {

@@ -81,7 +81,7 @@ final class SimulatedMoves {
         }
         for (NamedObject object : state.objects(NamedObject.KindCase.VOLUME_MOVE)) {
             VolumeMove move = object.getVolumeMove();
-            if (ObservedVolumes.isActive(move)
+            if (ObservedVolumes.isActive(move) && !DisruptionBudgetInvariant.holdsMove(state, move)
                     && (move.getPhase() != Phase.SWITCHED || !agent(move.getTargetNodeId()).orElseThrow().isDead())) {
                 problems.add("move " + object.getName() + " is still " + move.getPhase());
             }

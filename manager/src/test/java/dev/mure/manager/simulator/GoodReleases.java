@@ -6,7 +6,9 @@ import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.ResumeRollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
+import java.util.List;
 
 /** Simulates a user who, once a history has converged, gives each service a new image that works. */
 final class GoodReleases {
@@ -33,7 +35,12 @@ final class GoodReleases {
 
     private void release(String id) {
         simulation.trace().log(() -> "=== a good release of " + id);
-        simulation.updateIfAccepted(id, this::change);
+        simulation.updateIfAccepted(id, spec -> {
+            change(spec);
+            if (spec.hasGlobal()) {
+                excludeNode(id, spec);
+            }
+        });
         simulation.advance(STEP_MILLIS);
         for (long waited = 0; waited < TIMEOUT_MILLIS && isUnderWay(id); waited += STEP_MILLIS) {
             if (ObservedRollouts.isHeld(state().rollout(id).orElseThrow())) {
@@ -56,6 +63,16 @@ final class GoodReleases {
                 UpdateConfig.newBuilder().setOrder(stopsFirst ? UpdateConfig.Order.STOP_FIRST : UpdateConfig.Order.AUTO)
                         .setParallelism(spec.getUpdate().getParallelism()).setNoJudge(true)
                         .setFailureAction(UpdateConfig.FailureAction.PAUSE));
+    }
+
+    /** Random updates rarely get as far as giving up a node. */
+    private void excludeNode(String id, ServiceSpec.Builder spec) {
+        List<String> nodes = state().tasksOfService(id).stream()
+                .filter(task -> ObservedTasks.isAvailable(state(), task) && ObservedTasks.hasUsableNode(state(), task))
+                .map(Task::getNodeId).distinct().toList();
+        if (nodes.size() > 1 && simulation.random().nextInt(4) > 0) {
+            spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id!=" + nodes.getFirst());
+        }
     }
 
     private boolean isUnderWay(String id) {

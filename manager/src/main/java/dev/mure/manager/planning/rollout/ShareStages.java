@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.service.RolloutStates;
+import dev.mure.manager.planning.storage.location.MountClasses;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.state.spec.PersistentData;
 import dev.mure.manager.state.store.StateTime;
@@ -38,10 +39,14 @@ final class ShareStages implements Stages {
 
     /** Two tasks share their data only on request. */
     private boolean mayOverlap() {
-        boolean requested = round.policy().config().getOrder() == Order.START_FIRST
-                || round.state().currentRevision(round.service())
-                        .filter(revision -> PersistentData.isUsedBy(revision.getTask())).isEmpty();
-        return requested && round.transitions().stream()
+        boolean hasData = round.state().currentRevision(round.service())
+                .filter(revision -> PersistentData.isUsedBy(revision.getTask())).isPresent();
+        // A release without data shares none with the old task, whatever that one writes.
+        if (!hasData
+                && MountClasses.surelyExclusiveTargets(MountClasses.of(round.state(), round.service())).isEmpty()) {
+            return true;
+        }
+        return round.policy().config().getOrder() == Order.START_FIRST && round.transitions().stream()
                 .allMatch(
                         transition -> SlotOrder.exclusiveReason(round.state(), round.service(), transition).isEmpty());
     }

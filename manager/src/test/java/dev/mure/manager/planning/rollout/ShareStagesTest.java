@@ -57,6 +57,16 @@ class ShareStagesTest {
                 + (route.hasShare() ? " with " + Math.round(100 * route.getShare().getFraction()) + " %" : "");
     }
 
+    @Test
+    void aReleaseThatDropsAnExclusiveVolumeHasItsStages() {
+        Scenario web = Scenario.nodes(3).create("v1", 0).volumePerSlot("/data").scale(1).domain().settleFor(6_000)
+                .updatePolicy(update -> update.addShares(Share.newBuilder().setPercent(10)))
+                .update(spec -> spec.setContainer(spec.getContainer().toBuilder().clearMounts().setImage("v2")))
+                .settleFor(20_000);
+
+        assertThat(status(web)).isEqualTo("1 old, 1 new with 10 %");
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 1, 1, 1, 1", "2, 1, 1, 1, 1", "3, 2, 1, 1, 2", "11, 9, 2, 5, 6"})
     void eachStageHasItsShareWithAnyNumberOfReplicas(int replicas, int old1, int new1, int old2, int new2) {

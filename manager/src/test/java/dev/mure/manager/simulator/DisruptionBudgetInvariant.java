@@ -93,6 +93,7 @@ final class DisruptionBudgetInvariant {
         Set<String> down = new TreeSet<>();
         for (ObservedSlot slot : ObservedSlot.existingOf(after, service.getId())) {
             if (!slot.isAvailable(after) && ObservedSlot.of(before, service.getId(), slot.number()).exists()
+                    && !neverHadItsTask(slot)
                     && (withAbsentNodes || ObservedTasks.hasUsableNode(after, slot.tasks().getLast()))) {
                 down.add(place(slot.tasks().getLast()));
             }
@@ -105,6 +106,11 @@ final class DisruptionBudgetInvariant {
             down.addAll(withAbsentNodes ? drainedNodes.getOrDefault(service.getId(), Set.of()) : Set.of());
         }
         return down;
+    }
+
+    private static boolean neverHadItsTask(ObservedSlot slot) {
+        return !slot.pinnedNodeId().isEmpty()
+                && slot.tasks().stream().allMatch(task -> ObservedTasks.isUnassigned(task) && !task.hasRestart());
     }
 
     private static String place(Task task) {
@@ -132,8 +138,10 @@ final class DisruptionBudgetInvariant {
                     .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
                     .forEach(task -> nodes.add(task.getNodeId()));
             TaskSpec spec = after.currentRevision(service).orElseThrow().getTask();
-            nodes.removeIf(id -> after.node(id).filter(node -> node.getAvailability() != Node.Availability.ACTIVE
-                    && CapacityInvariant.meetsConstraints(spec, node)).isEmpty());
+            nodes.removeIf(id -> after.node(id)
+                    .filter(node -> node.getAvailability() != Node.Availability.ACTIVE && !node.getLeaving()
+                            && CapacityInvariant.meetsConstraints(spec, node))
+                    .isEmpty());
         }
     }
 

@@ -300,7 +300,10 @@ final class Invariants {
     private static boolean hasFailedUnprepared(ClusterState state, Task task) {
         return TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
                 && state.rollout(task.getServiceId()).stream().flatMap(rollout -> rollout.getSlotsList().stream())
-                        .anyMatch(slot -> slot.getFailedTaskId().equals(task.getId()));
+                        .anyMatch(slot -> slot.getFailedTaskId().equals(task.getId())
+                                // Only a slot's first failure is recorded.
+                                || (slot.getSlot() == task.getSlot() && !slot.getFailedTaskId().isEmpty()
+                                        && slot.getSettledClockMillis() > 0 && !slot.getGood()));
     }
 
     /** True if the task waits for its registry while nothing runs in its slot, which then falls back. */

@@ -7,6 +7,7 @@ import dev.mure.node.HookOutcomes;
 import dev.mure.v1.FailedHook;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PauseCause;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
@@ -139,7 +140,8 @@ final class PauseInvariant {
 
     private boolean isBorneOut(ClusterState state, Service service, Optional<Rollout> previous, Rollout rollout,
             Observed observed) {
-        boolean mayHold = !ObservedRollouts.isRollback(rollout);
+        boolean mayHold = !ObservedRollouts.isRollback(rollout)
+                && state.revision(service.getId(), rollout.getToRevision()).filter(Revision::getStable).isEmpty();
         boolean isNew = !observed.resumed.contains(rollout.getPauseCause());
         return switch (rollout.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE ->
@@ -223,7 +225,8 @@ final class PauseInvariant {
 
     /** Checks that no hold forbids an update to stop this available task. */
     void onReplaced(ClusterState before, ClusterState after, Service service, Task task) {
-        Optional<Rollout> update = after.rollout(service.getId()).filter(ObservedRollouts::isUnfinishedUpdate);
+        Optional<Rollout> update = after.rollout(service.getId()).filter(ObservedRollouts::isUnfinishedUpdate)
+                .filter(_ -> !after.currentRevision(service).orElseThrow().getStable());
         Observed observed = update.map(Key::of).map(byRollout::get).orElseGet(Observed::new);
         if (observed.hookFailedInTurn) {
             Invariant.HANDOVER_HOLDS.check(observed.resumed.contains(PauseCause.PAUSE_CAUSE_HOOK_FAILED),

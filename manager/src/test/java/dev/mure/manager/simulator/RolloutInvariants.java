@@ -213,8 +213,14 @@ final class RolloutInvariants {
                 Task representative = slot.desiredTasks().isEmpty()
                         ? slot.lastDesired().orElseThrow()
                         : slot.desiredTasks().getFirst();
+                // Such a node is given up outside the rollout, perhaps by the next plan.
+                boolean isGivenUp = !slot.isAvailable(after) && after.node(slot.pinnedNodeId())
+                        .filter(node -> !CapacityInvariant
+                                .meetsConstraints(after.currentRevision(service).orElseThrow().getTask(), node))
+                        .isPresent();
                 Invariant.COMPLETED_IS_CURRENT.check(
-                        current.isUpToDate(representative) || !ObservedTasks.hasUsableNode(after, representative),
+                        isGivenUp || current.isUpToDate(representative)
+                                || !ObservedTasks.hasUsableNode(after, representative),
                         "a rollout completes with an old task", representative);
             }
         }

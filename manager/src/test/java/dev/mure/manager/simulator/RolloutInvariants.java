@@ -344,7 +344,7 @@ final class RolloutInvariants {
     }
 
     /**
-     * True if a task has yet to start, while a process of its service or of a removed one is being stopped. The task may
+     * True if a task has yet to start, while a process of its service, of a removed one or on its data is being stopped. The task may
      * have been created and replaced since the state {@code before}, as in a fallback to stop-first. A node that is given
      * up is waited for without such a task.
      */
@@ -352,13 +352,17 @@ final class RolloutInvariants {
         boolean givesUpNode = state.tasksOfService(serviceId).stream().anyMatch(task -> !task.getOnlyNodeId().isEmpty()
                 && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE
                 && !ObservedTasks.isReleased(state, task));
-        return givesUpNode || state.tasksOfService(serviceId).stream()
-                .filter(task -> TaskStates.isDesired(task) || before.task(task.getId()).isEmpty())
-                .anyMatch(task -> !TaskStates.hasStarted(task))
-                && state.services().stream().filter(owner -> owner.getRemoved() || owner.getId().equals(serviceId))
-                        .flatMap(owner -> state.tasksOfService(owner.getId()).stream())
-                        .anyMatch(task -> !TaskStates.isDesired(task) && TaskStates.hasStarted(task)
-                                && !ObservedTasks.isReleased(state, task));
+        List<Task> waiting = state.tasksOfService(serviceId).stream()
+                .filter(task -> (TaskStates.isDesired(task) || before.task(task.getId()).isEmpty())
+                        && !TaskStates.hasStarted(task))
+                .toList();
+        return givesUpNode || state.tasks().stream()
+                .filter(old -> !TaskStates.isDesired(old) && TaskStates.hasStarted(old)
+                        && !ObservedTasks.isReleased(state, old))
+                .anyMatch(old -> waiting.stream().anyMatch(task -> old.getServiceId().equals(serviceId)
+                        || state.service(old.getServiceId()).filter(Service::getRemoved).isPresent()
+                        || SimulatedRemovals.shareData(ObservedTasks.spec(state, task),
+                                ObservedTasks.spec(state, old))));
     }
 
     // ---- effects on tasks

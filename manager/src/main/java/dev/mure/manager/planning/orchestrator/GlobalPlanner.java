@@ -127,7 +127,8 @@ public final class GlobalPlanner implements Planner {
     }
 
     /** Returns the reason for which this planner removes the slot, once the {@link StopGate} allows it. */
-    static Optional<StopCause> causeToLeave(ClusterState state, Service service, GlobalPlacement placement, Slot slot) {
+    private static Optional<StopCause> causeToLeave(ClusterState state, Service service, GlobalPlacement placement,
+            Slot slot) {
         Optional<Node> node = state.node(slot.tasks().getLast().getOnlyNodeId());
         Optional<StopCause> cause = Optional.empty();
         if (node.isEmpty()) {

@@ -143,7 +143,7 @@ public final class GlobalPlacement {
             tasks.add(NewTask.firstInSlot(state, ids, slot, service, gate).setRevision(revision.applyAsLong(node))
                     .setOnlyNodeId(node.getId()).setScheduledRun(target.scheduledRun()).build());
         }
-        return tasks;
+        return List.copyOf(tasks);
     }
 
     /**

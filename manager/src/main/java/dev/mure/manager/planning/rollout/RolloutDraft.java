@@ -80,7 +80,7 @@ final class RolloutDraft {
 
     /** True if the slot has been given a lane, and has had a node since. */
     boolean hadNodeInTurn(int slot) {
-        return started(slot) && !slots.get(slot).getWithoutNode();
+        return started(slot) && find(slot).filter(SlotProgress.Builder::getWithoutNode).isEmpty();
     }
 
     /** Returns the progress of the slots whose nodes the rollout gives up, or has given up. */

@@ -98,7 +98,8 @@ assert_package_versions() {
 assert_caches_are_accepted() {
     local program output
     for program in '' manager agent; do
-        if ! output=$(JDK_JAVA_OPTIONS='-XX:AOTMode=on -XX:+PrintCommandLineFlags' "$1" $program --version 2>&1) ||
+        # Only _JAVA_OPTIONS follows the launcher's -Xlog:disable, which hides why a cache is refused.
+        if ! output=$(_JAVA_OPTIONS=-Xlog:aot JDK_JAVA_OPTIONS='-XX:AOTMode=on -XX:+PrintCommandLineFlags' "$1" $program --version 2>&1) ||
             [[ $output != *XX:AOTCache=*[Mm]'ure '[0-9]* ]]; then
             fail "$1 $program does not start from its cache: $output"
         fi

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.stop;
 import dev.mure.v1.StopCause;
 
 /**
- * What a stop waits for, by its cause. The manual has the same table.
+ * The rules that the {@link StopGate} applies to a stop, for each cause. A test compares them with the manual's table.
  *
  * @param awaitsSuccessor true if the slot's next task must be able to start. A global slot that leaves its node has none
  */

@@ -4,7 +4,6 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.replication.leader.ManagerLevel;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.LifecycleHook;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
@@ -21,7 +20,7 @@ import java.util.stream.IntStream;
 final class SimulatedVersions {
 
     private static final int MANAGERS = 3;
-    private static final ScopedValue.Carrier NEW_FIELD = NewFields.pretendNew("mure.v1.TaskSpec.pre_stop");
+    private static final ScopedValue.Carrier NEW_FIELD = NewFields.pretendNew("mure.v1.ContainerSpec.oom_score_adj");
 
     private final Random random;
     private final boolean mixed;
@@ -99,10 +98,7 @@ final class SimulatedVersions {
     /** Randomly sets or clears a field that only newer agents support. */
     void randomize(TaskSpec.Builder spec) {
         if (mixed && random.nextInt(3) == 0) {
-            spec.clearPreStop();
-            if (random.nextBoolean()) {
-                spec.addPreStop(LifecycleHook.newBuilder().addCommand("flush"));
-            }
+            spec.getContainerBuilder().setOomScoreAdj(random.nextBoolean() ? 100 : 0);
         }
     }
 

@@ -1,15 +1,14 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerNetwork;
-import com.github.dockerjava.api.model.ContainerNetworkSettings;
-import com.github.dockerjava.api.model.Network;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
-import com.google.common.base.Strings;
+import com.google.common.base.Ascii;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
+import dev.mure.agent.runtime.docker.engine.ListedNetwork;
+import dev.mure.agent.runtime.docker.engine.NetworkEndpoint;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
@@ -23,10 +22,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +48,6 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     /** Lists periodically too, because an event may arrive before the engine's list reflects it. */
     private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(15);
     private static final int SHORT_ID_LENGTH = 12;
-    private static final int NOT_FOUND = 404;
 
     /**
      * The network namespace of a running container.
@@ -71,7 +67,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     /** The properties of a container in one network that require an inspect call. */
     private record Details(List<String> aliases, long pid, Optional<String> firstNameServer) {
 
-        static final Details REMOVED = new Details(List.of(), 0, Optional.empty());
+        static final Details UNKNOWN = new Details(List.of(), 0, Optional.empty());
     }
 
     private record Inventory(AttachedContainers containers, Set<Sandbox> sandboxes) {}
@@ -162,111 +158,91 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     }
 
     private Inventory list() throws ContainerRuntimeException, EngineApiException, InterruptedException {
-        Map<String, Network> bridges = engine.call("list networks", TIMEOUT,
-                docker -> docker.listNetworksCmd().withFilter("label", List.of(networkLabel)).exec()).stream()
-                .collect(Collectors.toMap(Network::getId, network -> network));
-        List<Container> running = bridges.isEmpty()
+        Map<String, ListedNetwork> bridges = engine.query(TIMEOUT).networks(Map.of("label", List.of(networkLabel)))
+                .stream().collect(Collectors.toMap(ListedNetwork::id, network -> network, (first, _) -> first));
+        List<ListedContainer> running = bridges.isEmpty()
                 ? List.of()
-                : engine.call("list containers", TIMEOUT,
-                        docker -> docker.listContainersCmd().withNetworkFilter(bridges.keySet()).exec());
+                : engine.query(TIMEOUT).runningContainers(Map.of("network", List.copyOf(bridges.keySet())));
         List<AttachedContainer> attached = new ArrayList<>();
         Set<Sandbox> sandboxes = new HashSet<>();
-        for (Container container : running) {
-            if (container.getLabels() == null || !container.getLabels().containsKey(ContainerLabels.TASK)) {
+        for (ListedContainer container : running) {
+            if (!container.labels().containsKey(ContainerLabels.TASK)) {
                 attached.add(describe(container, bridges));
                 sandboxWithoutAgentDns(container, bridges).ifPresent(sandboxes::add);
             }
         }
-        detailsByEndpoint.keySet().retainAll(running.stream().flatMap(container -> endpoints(container).stream())
-                .map(ContainerNetwork::getEndpointId).collect(Collectors.toSet()));
+        detailsByEndpoint.keySet().retainAll(running.stream().flatMap(container -> container.endpoints().stream())
+                .map(NetworkEndpoint::id).collect(Collectors.toSet()));
         attached.sort(Comparator.comparing(AttachedContainer::getName));
         return new Inventory(AttachedContainers.newBuilder().addAllContainers(attached).build(), sandboxes);
     }
 
-    private AttachedContainer describe(Container container, Map<String, Network> bridges)
-            throws ContainerRuntimeException, EngineApiException, InterruptedException {
-        // Names with a second slash belong to legacy links.
-        AttachedContainer.Builder builder = AttachedContainer.newBuilder().setName(
-                Stream.of(container.getNames()).filter(name -> name.lastIndexOf('/') == 0).findFirst().orElse("/")
-                        .substring(1));
-        for (ContainerNetwork endpoint : endpoints(container)) {
-            Network bridge = bridges.get(endpoint.getNetworkID());
+    private AttachedContainer describe(ListedContainer container, Map<String, ListedNetwork> bridges)
+            throws ContainerRuntimeException, InterruptedException {
+        AttachedContainer.Builder builder = AttachedContainer.newBuilder().setName(container.name());
+        for (NetworkEndpoint endpoint : container.endpoints()) {
+            ListedNetwork bridge = bridges.get(endpoint.networkId());
             if (bridge == null) {
-                builder.setLocalGateway(builder.getLocalGateway() || !Strings.isNullOrEmpty(endpoint.getGateway()));
-            } else if (!Strings.isNullOrEmpty(endpoint.getIpAddress())) {
+                builder.setLocalGateway(builder.getLocalGateway() || !endpoint.gateway().isEmpty());
+            } else if (!endpoint.address().isEmpty()) {
                 builder.addEndpoints(ContainerEndpoint.newBuilder()
-                        .setNetworkId(bridge.getLabels().getOrDefault(networkLabel, ""))
-                        .setAddress(endpoint.getIpAddress()).addAllAliases(details(container, endpoint).aliases()));
+                        .setNetworkId(bridge.labels().getOrDefault(networkLabel, ""))
+                        .setAddress(endpoint.address()).addAllAliases(details(container, endpoint).aliases()));
             }
         }
         return builder.build();
     }
 
     /** Returns the container's sandbox, unless its first name server is the gateway of one of its overlay networks. */
-    private Optional<Sandbox> sandboxWithoutAgentDns(Container container, Map<String, Network> bridges)
-            throws ContainerRuntimeException, EngineApiException, InterruptedException {
-        List<ContainerNetwork> overlays = endpoints(container).stream()
-                .filter(endpoint -> bridges.containsKey(endpoint.getNetworkID()))
-                .filter(endpoint -> !Strings.isNullOrEmpty(endpoint.getIpAddress()))
-                .toList();
+    private Optional<Sandbox> sandboxWithoutAgentDns(ListedContainer container, Map<String, ListedNetwork> bridges)
+            throws ContainerRuntimeException, InterruptedException {
+        List<NetworkEndpoint> overlays = container.endpoints().stream()
+                .filter(endpoint -> bridges.containsKey(endpoint.networkId()) && !endpoint.address().isEmpty()).toList();
         if (overlays.isEmpty()) {
             return Optional.empty();
         }
         Details details = details(container, overlays.getFirst());
         boolean usesAgent = overlays.stream()
-                .flatMap(endpoint -> Stream.ofNullable(bridges.get(endpoint.getNetworkID())))
-                .flatMap(bridge -> bridge.getIpam().getConfig().stream())
-                .anyMatch(range -> details.firstNameServer().filter(server -> server.equals(range.getGateway()))
-                        .isPresent());
+                .flatMap(endpoint -> Stream.ofNullable(bridges.get(endpoint.networkId())))
+                .flatMap(bridge -> bridge.subnets().stream())
+                .anyMatch(subnet -> details.firstNameServer().filter(subnet.gateway()::equals).isPresent());
         return usesAgent || details.pid() == 0
                 ? Optional.empty()
-                : Optional.of(new Sandbox(shortId(container), details.pid(),
-                        Strings.nullToEmpty(overlays.getFirst().getIpAddress())));
+                : Optional.of(new Sandbox(shortId(container), details.pid(), overlays.getFirst().address()));
     }
 
-    private static String shortId(Container container) {
-        return container.getId().substring(0, SHORT_ID_LENGTH);
+    private static String shortId(ListedContainer container) {
+        return Ascii.truncate(container.id(), SHORT_ID_LENGTH, "");
     }
 
-    static List<ContainerNetwork> endpoints(Container container) {
-        return Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks)
-                .map(byName -> List.copyOf(new TreeMap<>(byName).values())).orElse(List.of());
-    }
-
-    private Details details(Container container, ContainerNetwork endpoint)
-            throws ContainerRuntimeException, EngineApiException, InterruptedException {
-        Details cached = detailsByEndpoint.get(endpoint.getEndpointId());
+    private Details details(ListedContainer container, NetworkEndpoint endpoint)
+            throws ContainerRuntimeException, InterruptedException {
+        Details cached = detailsByEndpoint.get(endpoint.id());
         if (cached != null) {
             return cached;
         }
-        InspectContainerResponse inspected;
+        InspectedContainer inspected;
         try {
-            inspected = engine.call("inspect " + container.getId(), TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.getId()).exec());
+            inspected = engine.query(TIMEOUT).container(container.id());
         } catch (EngineApiException e) {
-            if (e.status() == NOT_FOUND) {
-                return Details.REMOVED;
-            }
-            throw e;
+            log.debug("Container {} is known only by its name", container.name(), e);
+            return Details.UNKNOWN;
         }
-        Details details = new Details(aliases(container, inspected, endpoint),
-                Objects.requireNonNullElse(inspected.getState().getPidLong(), 0L),
-                Stream.ofNullable(inspected.getHostConfig().getDns()).flatMap(Stream::of).findFirst());
-        detailsByEndpoint.put(endpoint.getEndpointId(), details);
+        Details details = new Details(aliases(container, inspected, endpoint), inspected.state().pid(),
+                inspected.nameServers().stream().findFirst());
+        detailsByEndpoint.put(endpoint.id(), details);
         return details;
     }
 
     /**
      * Returns the aliases that the engine resolves on its own node, including the container's host name and short id.
      */
-    private static List<String> aliases(Container container, InspectContainerResponse inspected,
-            ContainerNetwork endpoint) {
+    private static List<String> aliases(ListedContainer container, InspectedContainer inspected,
+            NetworkEndpoint endpoint) {
         Set<String> aliases = new TreeSet<>(List.of(shortId(container)));
-        Optional.ofNullable(inspected.getConfig().getHostName()).filter(name -> !name.isEmpty())
-                .ifPresent(aliases::add);
-        inspected.getNetworkSettings().getNetworks().values().stream()
-                .filter(candidate -> Objects.equals(candidate.getNetworkID(), endpoint.getNetworkID()))
-                .forEach(candidate -> aliases.addAll(Objects.requireNonNullElse(candidate.getAliases(), List.of())));
+        Optional.of(inspected.config().hostname()).filter(name -> !name.isEmpty()).ifPresent(aliases::add);
+        inspected.endpoints().stream().filter(candidate -> candidate.networkId().equals(endpoint.networkId()))
+                .forEach(candidate -> aliases.addAll(candidate.aliases()));
         return List.copyOf(aliases);
     }
 

@@ -88,8 +88,8 @@ final class ContainerExitWatcher {
             return false;
         }
         // If the container has been removed too, its stop signal is unknown, and any signal counts.
-        return !Collections.disjoint(sent, STOP_SIGNALS) || inspector.query(container)
-                .map(found -> sent.contains(SignalMasks.number(ContainerSignals.stopSignalOf(found))))
+        return !Collections.disjoint(sent, STOP_SIGNALS) || inspector.inspectRaw(container)
+                .map(found -> sent.contains(SignalMasks.number(found.stopSignal())))
                 .orElse(true);
     }
 

@@ -1,14 +1,12 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.ContainerNetwork;
-import com.github.dockerjava.api.model.ExposedPort;
-import com.github.dockerjava.api.model.InternetProtocol;
-import com.github.dockerjava.api.model.Ports;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer.PublishedPort;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.agent.runtime.docker.images.ImageJson;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.PortConfig;
@@ -18,9 +16,9 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -28,7 +26,7 @@ import java.util.stream.Stream;
  *
  * @param ports the ports published on the engine's host
  * @param loopbackPorts the ports published only for this host itself
- * @param image the reference that the container was created from
+ * @param imageDigest the digest in the reference that the container was created from
  * @param finishedAt the time of exit, if the container has exited
  * @param address the container's address in a network of the engine's host, while it is running in one
  * @param awaitingListen true if a container without a health check is not listening on a port yet
@@ -36,10 +34,11 @@ import java.util.stream.Stream;
  */
 record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth, List<PortConfig> ports,
         List<PortConfig> loopbackPorts,
-        ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
-        boolean awaitingListen, Optional<HealthCommand> healthCommand) {
+        Optional<String> imageDigest, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
+        boolean awaitingListen, Optional<HealthCommand> healthCommand, String stopSignal) {
 
     private static final int SIGKILL_EXIT_CODE = 128 + 9;
+    private static final String DEFAULT_STOP_SIGNAL = "SIGTERM";
     static final String LOOPBACK = "127.0.0.1";
 
     /**
@@ -48,42 +47,43 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
      * @param rootless true if the engine is rootless, in which case the ports at 127.0.0.1 are those added by
      *     {@link ContainerCreateRequest}
      */
-    static ContainerInspection of(InspectContainerResponse response, boolean awaitingListen, boolean rootless) {
-        ContainerState state = state(response.getState());
+    static ContainerInspection of(InspectedContainer response, boolean awaitingListen, boolean rootless) {
+        ContainerState state = state(response.state());
+        boolean running = state instanceof ContainerState.Running;
+        ProcessConfig config = response.config();
         return new ContainerInspection(state,
                 awaitingListen ? EngineHealthStatus.AWAITING_LISTEN : EngineHealthStatus.of(response),
-                state instanceof ContainerState.Running
-                        ? ports(response, binding -> !rootless || !isAtLoopback(binding))
-                        : List.of(),
-                state instanceof ContainerState.Running
-                        ? ports(response, binding -> rootless && isAtLoopback(binding))
-                        : List.of(),
-                ImageName.parse(Objects.requireNonNullElse(response.getConfig().getImage(), "")),
-                ImageJson
-                        .volumes(Objects.requireNonNullElse(response.getConfig().getVolumes(), Map.<String, Object>of())
-                                .keySet()),
-                state instanceof ContainerState.Exited
-                        ? Optional.ofNullable(response.getState().getFinishedAt()).map(Instant::parse)
-                        : Optional.empty(),
-                state instanceof ContainerState.Running ? address(response) : Optional.empty(), awaitingListen,
-                state instanceof ContainerState.Running ? HealthCommand.of(response) : Optional.empty());
+                running ? ports(response, port -> !rootless || !isAtLoopback(port)) : List.of(),
+                running ? ports(response, port -> rootless && isAtLoopback(port)) : List.of(),
+                ImageName.parse(config.image()).digest(), ImageJson.volumes(config.volumes()),
+                state instanceof ContainerState.Exited ? response.state().finishedAt() : Optional.empty(),
+                running ? address(response) : Optional.empty(), awaitingListen,
+                running ? HealthCommand.of(response) : Optional.empty(),
+                config.stopSignal().isEmpty() ? DEFAULT_STOP_SIGNAL : config.stopSignal());
+    }
+
+    /** Describes a container that cannot be inspected. One that runs is unhealthy, so that it is stopped first. */
+    static ContainerInspection failed(boolean running, String reason) {
+        return new ContainerInspection(running ? new ContainerState.Running(0) : new ContainerState.Lost(reason),
+                new EngineHealthStatus(new ContainerHealth.Unhealthy(reason), Optional.empty()), List.of(), List.of(),
+                Optional.empty(), List.of(), Optional.empty(), Optional.empty(), false, Optional.empty(),
+                DEFAULT_STOP_SIGNAL);
     }
 
     ContainerInspection withUnknownHealth() {
         return new ContainerInspection(state, new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty()),
-                ports,
-                loopbackPorts, image, imageVolumes, finishedAt, address, false, healthCommand);
+                ports, loopbackPorts, imageDigest, imageVolumes, finishedAt, address, false, healthCommand, stopSignal);
     }
 
     /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection asLostWithEngine() {
         return new ContainerInspection(new ContainerState.Lost("exited when the container engine was restarted"),
-                engineHealth, ports,
-                loopbackPorts, image, imageVolumes, finishedAt, address, false, Optional.empty());
+                engineHealth, ports, loopbackPorts, imageDigest, imageVolumes, finishedAt, address, false,
+                Optional.empty(), stopSignal);
     }
 
     ExistingContainer toExistingContainer(ContainerRef container) {
-        return new ExistingContainer(container, state, health(), image.digest(), ports, imageVolumes);
+        return new ExistingContainer(container, state, health(), imageDigest, ports, imageVolumes);
     }
 
     /**
@@ -104,11 +104,11 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
         return address.filter(LOOPBACK::equals).isPresent();
     }
 
-    private static ContainerState state(InspectContainerResponse.ContainerState state) {
-        return switch (Objects.requireNonNullElse(state.getStatus(), "")) {
+    private static ContainerState state(InspectedContainer.State state) {
+        return switch (state.status()) {
             case "created" -> new ContainerState.Created();
             case "running", "paused", "restarting" ->
-                    new ContainerState.Running(Objects.requireNonNullElse(state.getPidLong(), 0L));
+                    new ContainerState.Running(state.pid());
             default -> exited(state);
         };
     }
@@ -117,10 +117,10 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
      * Describes the cause of an exit. The engine's OOM flag is set if any process was killed, which may have been a
      * helper long before the exit.
      */
-    private static ContainerState exited(InspectContainerResponse.ContainerState state) {
-        int code = Math.toIntExact(Objects.requireNonNullElse(state.getExitCodeLong(), 0L));
-        String error = Objects.requireNonNullElse(state.getError(), "");
-        if (!Boolean.TRUE.equals(state.getOOMKilled())) {
+    private static ContainerState exited(InspectedContainer.State state) {
+        int code = state.exitCode();
+        String error = state.error();
+        if (!state.outOfMemory()) {
             return new ContainerState.Exited(code, error);
         }
         if (code == SIGKILL_EXIT_CODE) {
@@ -130,15 +130,12 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
                 (error.isEmpty() ? "" : error + "; ") + "one of its processes was killed for lack of memory");
     }
 
-    private static Optional<String> address(InspectContainerResponse response) {
-        Map<String, ContainerNetwork> networks = response.getNetworkSettings().getNetworks();
-        if (networks.containsKey(ContainerNetworks.HOST_MODE)) {
+    private static Optional<String> address(InspectedContainer response) {
+        if (response.endpoints().stream().anyMatch(found -> found.networkName().equals(ContainerNetworks.HOST_MODE))) {
             return Optional.of(LOOPBACK);
         }
-        return networks.values().stream()
-                .flatMap(network -> Stream.of(network.getIpAddress(), network.getGlobalIPv6Address()))
-                .filter(address -> address != null && !address.isEmpty())
-                .findFirst();
+        return response.endpoints().stream().flatMap(endpoint -> Stream.of(endpoint.address(), endpoint.ipv6Address()))
+                .filter(address -> !address.isEmpty()).findFirst();
     }
 
     /** Returns the loopback address at which only this host reaches a port of the container. */
@@ -150,39 +147,27 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
                 .findFirst();
     }
 
-    private static List<PortConfig> ports(InspectContainerResponse response, Predicate<Ports.Binding> filter) {
-        return response.getNetworkSettings().getPorts().getBindings().entrySet().stream()
-                .flatMap(entry -> published(entry, filter))
+    /** Each port is listed once per IP family, possibly with different host ports; the IPv4 binding takes precedence. */
+    private static List<PortConfig> ports(InspectedContainer response, Predicate<PublishedPort> filter) {
+        Map<PortConfig, List<PublishedPort>> byTarget = response.ports().stream().filter(filter)
+                .collect(Collectors.groupingBy(port -> PortConfig.newBuilder().setTargetPort(port.port())
+                        .setProtocol(port.udp() ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP)
+                        .setMode(PortConfig.PublishMode.HOST).build()));
+        return byTarget.entrySet().stream()
+                .flatMap(target -> preferIpv4(target.getValue()).stream()
+                        .map(port -> target.getKey().toBuilder().setPublishedPort(port.hostPort()).build()))
                 .distinct()
                 .sorted(Comparator.comparing(PortConfig::getProtocol).thenComparingInt(PortConfig::getTargetPort)
                         .thenComparingInt(PortConfig::getPublishedPort))
                 .toList();
     }
 
-    /**
-     * Each port is listed once per IP family, possibly with different host ports; the IPv4 binding takes precedence.
-     */
-    private static Stream<PortConfig> published(Map.Entry<ExposedPort, Ports.Binding[]> entry,
-            Predicate<Ports.Binding> filter) {
-        List<Ports.Binding> bindings = Stream.of(Objects.requireNonNullElse(entry.getValue(), new Ports.Binding[0]))
-                .filter(filter)
-                .toList();
-        List<Ports.Binding> ipv4Bindings = bindings.stream().filter(binding -> !isIpv6(binding)).toList();
-        return (ipv4Bindings.isEmpty() ? bindings : ipv4Bindings).stream().map(binding -> PortConfig.newBuilder()
-                .setProtocol(entry.getKey().getProtocol() == InternetProtocol.UDP
-                        ? PortConfig.Protocol.UDP
-                        : PortConfig.Protocol.TCP)
-                .setTargetPort(entry.getKey().getPort())
-                .setPublishedPort(Integer.parseInt(binding.getHostPortSpec()))
-                .setMode(PortConfig.PublishMode.HOST)
-                .build());
+    private static List<PublishedPort> preferIpv4(List<PublishedPort> ports) {
+        List<PublishedPort> ipv4 = ports.stream().filter(port -> !port.hostAddress().contains(":")).toList();
+        return ipv4.isEmpty() ? ports : ipv4;
     }
 
-    private static boolean isAtLoopback(Ports.Binding binding) {
-        return LOOPBACK.equals(binding.getHostIp());
-    }
-
-    private static boolean isIpv6(Ports.Binding binding) {
-        return binding.getHostIp() != null && binding.getHostIp().contains(":");
+    private static boolean isAtLoopback(PublishedPort port) {
+        return LOOPBACK.equals(port.hostAddress());
     }
 }

@@ -1,7 +1,5 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.Container;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
@@ -10,6 +8,8 @@ import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
 import dev.mure.node.LocalSubnets;
 import dev.mure.v1.PortConfig;
 import java.net.Inet4Address;
@@ -48,19 +48,39 @@ final class ContainerInspector {
         this.localEngine = localEngine;
     }
 
-    /** Returns the containers that have all the labels. */
-    List<ExistingContainer> list(Map<String, String> labels)
+    /** Returns the containers that have all the labels. The state of one that cannot be inspected now is unknown. */
+    List<ExistingContainer> list(Map<String, String> labels) throws ContainerRuntimeException, InterruptedException {
+        List<ExistingContainer> existing = new ArrayList<>();
+        for (ContainerRef container : refsWith(labels)) {
+            try {
+                inspect(container).ifPresent(current -> existing.add(current.toExistingContainer(container)));
+            } catch (ContainerRuntimeException e) {
+                if (e.kind() == ContainerRuntimeException.Kind.UNREACHABLE) {
+                    throw e;
+                }
+                existing.add(new ExistingContainer(container, new ContainerState.Unknown()));
+            }
+        }
+        return existing;
+    }
+
+    /** Returns a container that has all the labels. */
+    Optional<ExistingContainer> find(Map<String, String> labels)
+            throws ContainerRuntimeException, InterruptedException {
+        for (ContainerRef container : refsWith(labels)) {
+            Optional<ContainerInspection> found = inspect(container);
+            if (found.isPresent()) {
+                return Optional.of(found.get().toExistingContainer(container));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<ContainerRef> refsWith(Map<String, String> labels)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            List<Container> found = engine.call("list containers", QUERY_TIMEOUT,
-                    docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
-            List<ExistingContainer> existing = new ArrayList<>();
-            for (Container container : found) {
-                String taskId = container.getLabels().getOrDefault(ContainerLabels.TASK, "");
-                ContainerRef ref = new ContainerRef(taskId, container.getId());
-                inspect(ref).ifPresent(current -> existing.add(current.toExistingContainer(ref)));
-            }
-            return existing;
+            return engine.query(QUERY_TIMEOUT).containersWith(labels).stream()
+                    .map(container -> new ContainerRef(container.label(ContainerLabels.TASK), container.id())).toList();
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
@@ -69,13 +89,15 @@ final class ContainerInspector {
     /** Inspects a container; empty if it is gone. */
     Optional<ContainerInspection> inspect(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
-        Optional<InspectContainerResponse> response = query(container);
-        if (response.isEmpty()) {
-            return Optional.empty();
+        InspectedContainer response;
+        try {
+            response = engine.query(QUERY_TIMEOUT).container(container.id());
+        } catch (EngineApiException e) {
+            return withoutInspection(container, e);
         }
         ContainerInspection found =
-                parse(response.get(), localEngine && readinessProbe.isAwaitingListen(response.get(), Instant.now()));
-        if (found.isRunning() && EngineHealthStatus.mayFailForLackOfDns(response.get(), countsFailedCheck)) {
+                parse(response, localEngine && readinessProbe.isAwaitingListen(response, Instant.now()));
+        if (found.isRunning() && EngineHealthStatus.mayFailForLackOfDns(response, countsFailedCheck)) {
             return Optional.of(found.withUnknownHealth());
         }
         return Optional.of(exitedWithEngine(found) ? found.asLostWithEngine() : found);
@@ -84,11 +106,14 @@ final class ContainerInspector {
     /** Inspects a container without checking whether it listens, or whether it exited with the engine. */
     Optional<ContainerInspection> inspectRaw(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
-        Optional<InspectContainerResponse> response = query(container);
-        return response.isEmpty() ? Optional.empty() : Optional.of(parse(response.get(), false));
+        try {
+            return Optional.of(parse(engine.query(QUERY_TIMEOUT).container(container.id()), false));
+        } catch (EngineApiException e) {
+            return withoutInspection(container, e);
+        }
     }
 
-    private ContainerInspection parse(InspectContainerResponse response, boolean awaitingListen)
+    private ContainerInspection parse(InspectedContainer response, boolean awaitingListen)
             throws ContainerRuntimeException, InterruptedException {
         try {
             return ContainerInspection.of(response, awaitingListen, localEngine && containers.isEngineRootless());
@@ -97,15 +122,20 @@ final class ContainerInspector {
         }
     }
 
-    Optional<InspectContainerResponse> query(ContainerRef container)
+    /** Lets a container's task fail and be cleaned up, unless the container runs and the engine may yet describe it. */
+    private Optional<ContainerInspection> withoutInspection(ContainerRef container, EngineApiException failure)
             throws ContainerRuntimeException, InterruptedException {
+        if (failure.status() == NOT_FOUND) {
+            return Optional.empty();
+        }
         try {
-            return Optional.of(engine.call("inspect " + container.id(), QUERY_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.id()).exec()));
-        } catch (EngineApiException e) {
-            if (e.status() == NOT_FOUND) {
-                return Optional.empty();
+            Optional<Boolean> running = engine.query(QUERY_TIMEOUT).allContainers(Map.of("id", List.of(container.id())))
+                    .stream().findFirst().map(ListedContainer::mayBeRunning);
+            if (running.orElse(false) && !failure.isUnreadable()) {
+                throw EngineErrors.infrastructure(failure);
             }
+            return running.map(runs -> ContainerInspection.failed(runs, failure.reason()));
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }

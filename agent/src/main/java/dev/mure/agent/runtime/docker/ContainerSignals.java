@@ -1,16 +1,14 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.StopSignal;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -37,12 +35,11 @@ final class ContainerSignals {
     }
 
     Optional<StopSignal> stopSignal(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        Optional<InspectContainerResponse> found = inspector.query(container);
-        if (found.isEmpty() || !Boolean.TRUE.equals(found.get().getState().getRunning())) {
+        Optional<ContainerInspection> found = inspector.inspectRaw(container);
+        if (found.isEmpty() || !(found.get().state() instanceof ContainerState.Running(long pid))) {
             return Optional.empty();
         }
-        String signal = stopSignalOf(found.get());
-        long pid = Objects.requireNonNullElse(found.get().getState().getPidLong(), 0L);
+        String signal = found.get().stopSignal();
         return Optional.of(new StopSignal() {
             @Override
             public void send() throws ContainerRuntimeException, InterruptedException {
@@ -65,12 +62,6 @@ final class ContainerSignals {
 
     void kill(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         signal(container, "SIGKILL");
-    }
-
-    /** The engine has merged the image's STOPSIGNAL into the container's configuration. */
-    static String stopSignalOf(InspectContainerResponse response) {
-        return response.getRawValues().get("Config") instanceof Map<?, ?> config
-                && config.get("StopSignal") instanceof String signal && !signal.isEmpty() ? signal : "SIGTERM";
     }
 
     private void signal(ContainerRef container, String signal) throws ContainerRuntimeException, InterruptedException {

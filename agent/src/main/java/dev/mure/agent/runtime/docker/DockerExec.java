@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.InspectedExec;
 import dev.mure.node.ChunkReader;
 import dev.mure.node.ChunkSize;
 import dev.mure.v1.TaskCommand;
@@ -26,7 +27,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -214,11 +214,8 @@ final class DockerExec implements RunningCommand {
 
     private ExecStatus inspect() throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("inspect exec", REQUEST_TIMEOUT, docker -> {
-                var response = docker.inspectExecCmd(id).exec();
-                return new ExecStatus(Boolean.TRUE.equals(response.isRunning()),
-                        Objects.requireNonNullElse(response.getExitCodeLong(), 0L).intValue());
-            });
+            InspectedExec exec = engine.query(REQUEST_TIMEOUT).exec(id);
+            return new ExecStatus(exec.running(), exec.exitCode().orElse(0));
         } catch (EngineApiException e) {
             // The container is gone, and the command with it.
             return new ExecStatus(false, SIGKILL_EXIT_CODE);

@@ -1,14 +1,14 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.model.ContainerConfig;
-import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.TaskFileMounts;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.SpecSupport;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ public final class DockerFiles implements AutoCloseable {
     }
 
     /** Marks the file features that this engine's containers cannot use as unsupported. */
-    SpecSupport restrict(SpecSupport support, Info engine) {
+    SpecSupport restrict(SpecSupport support, DaemonInfo engine) {
         Optional<RemappedRoot> engineRoot = directories.flatMap(_ -> RemappedRoot.of(engine));
         if (engineRoot.isEmpty()) {
             return support.without("container.secrets", "container.configs");
@@ -81,7 +81,7 @@ public final class DockerFiles implements AutoCloseable {
      *
      * @param image the image's configuration; present if the request has secrets as environment variables
      */
-    UnaryOperator<CreateContainerCmd> createCustomizer(ContainerRequest request, Optional<ContainerConfig> image)
+    UnaryOperator<CreateContainerCmd> createCustomizer(ContainerRequest request, Optional<ProcessConfig> image)
             throws ContainerRuntimeException {
         if (request.files().isEmpty() || directories.isEmpty()) {
             return UnaryOperator.identity();

@@ -1,7 +1,5 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.LogConfig;
 import com.google.protobuf.Timestamp;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.LogCursor;
@@ -10,6 +8,7 @@ import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.docker.EngineLog.LineAssembler;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
@@ -21,8 +20,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Performs one read of a container's log. Relies only on the order of the chunks, because clocks can be set back. */
@@ -41,7 +38,7 @@ final class DockerLogReader {
     private final LogSink sink;
     private final EngineLog log;
     private final LogExtent extent = new LogExtent();
-    private Optional<InspectContainerResponse> inspection = Optional.empty();
+    private Optional<InspectedContainer> inspection = Optional.empty();
     private boolean corrupt;
 
     DockerLogReader(EngineConnection engine, String containerId, LogPart part, LogSink sink) {
@@ -93,15 +90,14 @@ final class DockerLogReader {
     }
 
     private Optional<Timestamp> findRotation() throws ContainerRuntimeException, InterruptedException {
-        return inspect().flatMap(container -> extent.rotatedAt(container.getHostConfig().getLogConfig(),
-                Instant.parse(Objects.requireNonNull(container.getState().getStartedAt()))));
+        return inspect().flatMap(container -> extent.rotatedAt(container.logging(),
+                container.state().startedAt()));
     }
 
-    private Optional<InspectContainerResponse> inspect() throws ContainerRuntimeException, InterruptedException {
+    private Optional<InspectedContainer> inspect() throws ContainerRuntimeException, InterruptedException {
         try {
             if (inspection.isEmpty()) {
-                inspection = Optional.of(engine.call("inspect " + containerId, INSPECT_TIMEOUT,
-                        docker -> docker.inspectContainerCmd(containerId).exec()));
+                inspection = Optional.of(engine.query(INSPECT_TIMEOUT).container(containerId));
             }
             return inspection;
         } catch (EngineApiException e) {
@@ -160,7 +156,7 @@ final class DockerLogReader {
     /** Returns a chunk before which all are older than it and than the time; empty if the whole log must be read. */
     private Optional<LogLine> findStart(Instant since)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        if (inspect().filter(container -> filtersEachChunk(container.getHostConfig().getLogConfig())).isEmpty()) {
+        if (inspect().filter(container -> filtersEachChunk(container.logging())).isEmpty()) {
             return Optional.empty();
         }
         Optional<LogLine> oldest = log.firstChunk(EngineLog.WHOLE, "").filter(chunk -> timeOf(chunk).isBefore(since));
@@ -176,9 +172,8 @@ final class DockerLogReader {
     }
 
     /** The engine skips a compressed file by the time of its last chunk, and the other drivers seek by time. */
-    private static boolean filtersEachChunk(LogConfig config) {
-        return LogExtent.isJsonFile(config) && Objects.requireNonNullElse(config.getConfig(), Map.<String, String>of())
-                .getOrDefault("compress", "false").equals("false");
+    private static boolean filtersEachChunk(InspectedContainer.Logging config) {
+        return config.isJsonFile() && config.options().getOrDefault("compress", "false").equals("false");
     }
 
     private static Instant timeOf(LogLine chunk) {

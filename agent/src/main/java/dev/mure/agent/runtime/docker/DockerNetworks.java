@@ -1,21 +1,20 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.CreateNetworkCmd;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
+import dev.mure.agent.runtime.docker.engine.ListedNetwork;
+import dev.mure.agent.runtime.docker.engine.NetworkEndpoint;
 import dev.mure.node.Mtu;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -78,11 +77,10 @@ public final class DockerNetworks implements AutoCloseable {
             return Optional.of("its container engine may be on another machine");
         }
         try {
-            if (EngineCapabilities
-                    .isPodman(engine.call("version", QUERY_TIMEOUT, docker -> docker.versionCmd().exec()))) {
+            if (engine.query(QUERY_TIMEOUT).version().isPodman()) {
                 return Optional.of("its container engine is Podman, and networks need Docker Engine");
             }
-            return EngineCapabilities.isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec()))
+            return engine.query(QUERY_TIMEOUT).info().isRootless()
                     ? Optional.of("its container engine does not run as root")
                     : Optional.empty();
         } catch (EngineApiException | ContainerRuntimeException e) {
@@ -103,11 +101,8 @@ public final class DockerNetworks implements AutoCloseable {
 
     public List<NetworkInfo> list() throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list networks", QUERY_TIMEOUT, docker -> {
-                boolean blocksByDefault = blocksRemoteTraffic(version(docker));
-                return docker.listNetworksCmd().exec().stream().map(network -> toNetworkInfo(network, blocksByDefault))
-                        .toList();
-            });
+            boolean blocksByDefault = blocksRemoteTraffic(version());
+            return engine.query(QUERY_TIMEOUT).networks(Map.of()).stream().map(network -> toNetworkInfo(network, blocksByDefault)).toList();
         } catch (EngineApiException e) {
             throw failure("networks can't be listed", e);
         }
@@ -117,11 +112,8 @@ public final class DockerNetworks implements AutoCloseable {
     public boolean hasPlainContainers(List<String> networkNames)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return !networkNames.isEmpty() && engine.call("list containers", QUERY_TIMEOUT,
-                    docker -> docker.listContainersCmd().withShowAll(true).withNetworkFilter(networkNames).exec())
-                    .stream()
-                    .anyMatch(container -> container.getLabels() == null
-                            || !container.getLabels().containsKey(ContainerLabels.TASK));
+            return !networkNames.isEmpty() && engine.query(QUERY_TIMEOUT).allContainers(Map.of("network", networkNames)).stream()
+                    .anyMatch(container -> !container.labels().containsKey(ContainerLabels.TASK));
         } catch (EngineApiException e) {
             throw failure("containers can't be listed", e);
         }
@@ -132,12 +124,10 @@ public final class DockerNetworks implements AutoCloseable {
             throws ContainerRuntimeException, InterruptedException {
         Map<String, Long> processes = new HashMap<>();
         try {
-            for (Container container : engine.call("list containers", QUERY_TIMEOUT,
-                    docker -> docker.listContainersCmd().exec())) {
-                for (ContainerNetwork endpoint : AttachedContainerWatcher.endpoints(container)) {
-                    String ip = Objects.requireNonNullElse(endpoint.getIpAddress(), "");
-                    if (addresses.contains(ip)) {
-                        processOf(container).ifPresent(pid -> processes.put(ip, pid));
+            for (ListedContainer container : engine.query(QUERY_TIMEOUT).runningContainers(Map.of())) {
+                for (NetworkEndpoint endpoint : container.endpoints()) {
+                    if (addresses.contains(endpoint.address())) {
+                        processOf(container).ifPresent(pid -> processes.put(endpoint.address(), pid));
                     }
                 }
             }
@@ -147,11 +137,9 @@ public final class DockerNetworks implements AutoCloseable {
         return processes;
     }
 
-    private Optional<Long> processOf(Container container) throws ContainerRuntimeException, InterruptedException {
+    private Optional<Long> processOf(ListedContainer container) throws ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.ofNullable(engine.call("inspect container", QUERY_TIMEOUT,
-                    docker -> docker.inspectContainerCmd(container.getId()).exec()).getState().getPidLong())
-                    .filter(pid -> pid > 0);
+            return Optional.of(engine.query(QUERY_TIMEOUT).container(container.id()).state().pid()).filter(pid -> pid > 0);
         } catch (EngineApiException e) {
             return Optional.empty(); // It was removed.
         }
@@ -159,11 +147,9 @@ public final class DockerNetworks implements AutoCloseable {
 
     public List<BridgeInfo> bridges() throws ContainerRuntimeException, InterruptedException {
         try {
-            List<Network> networks =
-                    engine.call("list networks", QUERY_TIMEOUT, docker -> docker.listNetworksCmd().exec());
             List<BridgeInfo> bridges = new ArrayList<>();
-            for (Network network : networks) {
-                Map<String, String> options = Objects.requireNonNullElse(network.getOptions(), Map.of());
+            for (ListedNetwork network : engine.query(QUERY_TIMEOUT).networks(Map.of())) {
+                Map<String, String> options = network.options();
                 String device = options.get(DEVICE_OPTION);
                 if (device != null) {
                     bridges.add(new BridgeInfo(device, "true".equals(options.get(DEFAULT_BRIDGE_OPTION)),
@@ -176,21 +162,15 @@ public final class DockerNetworks implements AutoCloseable {
         }
     }
 
-    private static NetworkInfo toNetworkInfo(Network network, boolean blocksByDefault) {
-        Optional<Network.Ipam.Config> range = Optional.ofNullable(network.getIpam())
-                .map(Network.Ipam::getConfig)
-                .flatMap(configs -> configs.stream().findFirst());
-        return new NetworkInfo(network.getId(), network.getName(),
-                Objects.requireNonNullElse(network.getLabels(), Map.of()),
-                range.map(Network.Ipam.Config::getSubnet).orElse(""),
-                range.map(Network.Ipam.Config::getGateway).orElse(""),
-                !blocksByDefault
-                        || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(GATEWAY_MODE_OPTION));
+    private static NetworkInfo toNetworkInfo(ListedNetwork network, boolean blocksByDefault) {
+        ListedNetwork.Subnet subnet = network.subnets().stream().findFirst().orElse(new ListedNetwork.Subnet("", ""));
+        return new NetworkInfo(network.id(), network.name(), network.labels(), subnet.range(), subnet.gateway(),
+                !blocksByDefault || network.options().containsKey(GATEWAY_MODE_OPTION));
     }
 
     /** Not cached, because an engine may be upgraded and restarted without any call failing. */
-    private static Optional<ApiVersion> version(DockerClient docker) {
-        return ApiVersion.negotiate(Objects.requireNonNullElse(docker.versionCmd().exec().getApiVersion(), ""));
+    private Optional<ApiVersion> version() throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return engine.query(QUERY_TIMEOUT).version().api();
     }
 
     /** True if the engine blocks traffic from other nodes by default, even to bridges that an older engine created. */
@@ -200,6 +180,7 @@ public final class DockerNetworks implements AutoCloseable {
 
     public void create(BridgeSpec network) throws ContainerRuntimeException, InterruptedException {
         try {
+            Map<String, String> options = options(network, version());
             engine.run("create network " + network.name(), OPERATION_TIMEOUT, docker -> {
                 CreateNetworkCmd create = docker.createNetworkCmd().withName(network.name())
                         .withCheckDuplicate(true)
@@ -209,7 +190,7 @@ public final class DockerNetworks implements AutoCloseable {
                                 .withSubnet(network.subnet())
                                 .withIpRange(network.ipRange())
                                 .withGateway(network.gateway())))
-                        .withOptions(options(network, version(docker)));
+                        .withOptions(options);
                 return create.exec();
             });
         } catch (EngineApiException e) {

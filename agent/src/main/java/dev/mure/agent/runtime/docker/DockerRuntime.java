@@ -1,7 +1,5 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.Info;
-import com.github.dockerjava.api.model.Version;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.files.TaskFile;
@@ -25,9 +23,11 @@ import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.VolumeHost;
 import dev.mure.agent.runtime.docker.engine.ContainerStats;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.EngineVersion;
 import dev.mure.agent.runtime.docker.images.DockerImageLoader;
 import dev.mure.agent.runtime.docker.images.DockerImages;
 import dev.mure.agent.runtime.docker.images.ImageDigests;
@@ -48,7 +48,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -147,26 +146,26 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public RuntimeDescription describe() throws ContainerRuntimeException, InterruptedException {
         try {
-            Version version = engine.call("version", QUERY_TIMEOUT, docker -> docker.versionCmd().exec());
+            EngineVersion version = engine.query(QUERY_TIMEOUT).version();
             if (EngineSocket.isMure(version)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, address
                         + " is Mure itself, not a container engine: name the engine's socket with --docker-host");
             }
-            Info info = engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec());
+            DaemonInfo info = engine.query(QUERY_TIMEOUT).info();
             volumes.onDescribed(info);
-            if (EngineCapabilities.isInDockerSwarm(info) && !swarmWarningLogged.getAndSet(true)) {
+            if (info.isInDockerSwarm() && !swarmWarningLogged.getAndSet(true)) {
                 log.warn(
                         "The engine is also in a Docker swarm, whose services keep running alongside Mure's."
                                 + " Migrate them with 'mure import', then leave that swarm: docker --host {} swarm leave"
                                 + " --force",
                         address);
             }
-            return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
+            return new RuntimeDescription("docker", version.version(),
                     files.restrict(
                             EngineCapabilities.of(info, engine.call("version", QUERY_TIMEOUT, _ -> engine.version())),
                             info),
-                    dataDirectories(info), EngineCapabilities.isRootless(info), EngineCapabilities.resources(info),
-                    EngineCapabilities.swarmNodeId(info), EngineCapabilities.labels(info),
+                    dataDirectories(info), info.isRootless(), EngineCapabilities.resources(info),
+                    info.swarmNodeId(), EngineCapabilities.labels(info),
                     EngineCapabilities.devices(info).setPartial(!sharesFileSystem()).build());
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
@@ -186,7 +185,7 @@ public final class DockerRuntime implements ContainerRuntime {
      * Returns the engine's data directories that are visible here. An engine reached over TCP may be on another host,
      * and one at a socket may be outside the container in which the agent runs.
      */
-    private List<Path> dataDirectories(Info info) {
+    private List<Path> dataDirectories(DaemonInfo info) {
         return address.startsWith("unix:") ? EngineDataDirectories.directories(info) : List.of();
     }
 
@@ -264,7 +263,7 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public Optional<ExistingContainer> find(NodeScope scope, String taskId)
             throws ContainerRuntimeException, InterruptedException {
-        return containerInspector.list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
+        return containerInspector.find(ContainerLabels.forTask(scope, taskId));
     }
 
     @Override
@@ -387,7 +386,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        List<String> takenOver = containerInspector.query(container).map(TakenOverVolumes::of).orElse(List.of());
+        List<String> takenOver = new TakenOverVolumes(engine).of(container);
         containers.remove(container.id());
         new TakenOverVolumes(engine).removeUnused(takenOver);
         exits.onRemoved(container);

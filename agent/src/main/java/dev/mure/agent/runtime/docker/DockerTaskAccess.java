@@ -1,12 +1,12 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.SavedLog;
 import dev.mure.v1.TaskCommand;
@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Reads container logs and executes commands through the engine. */
@@ -32,7 +31,7 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     public Optional<SavedLog> identifyLog(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            Map<String, String> labels = Objects.requireNonNullElse(inspect(container).getLabels(), Map.of());
+            Map<String, String> labels = engine.query(REQUEST_TIMEOUT).labelsOf(container.id());
             return Optional.ofNullable(labels.get(ContainerLabels.SERVICE_ID))
                     .map(serviceId -> SavedLog.newBuilder().setTaskId(container.taskId()).setServiceId(serviceId)
                             .setRevision(Long.parseLong(labels.getOrDefault(ContainerLabels.REVISION, "0")))
@@ -42,17 +41,11 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
         }
     }
 
-    private ContainerConfig inspect(ContainerRef container)
-            throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        return engine.call("inspect " + container.id(), REQUEST_TIMEOUT,
-                docker -> docker.inspectContainerCmd(container.id()).exec().getConfig());
-    }
-
     @Override
     public PreparedCommand prepare(ContainerRef container, TaskCommand command, boolean privileged)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            ContainerConfig config = inspect(container);
+            ProcessConfig config = engine.query(REQUEST_TIMEOUT).container(container.id()).config();
             List<String> commandLine =
                     InitialTerminalSize.commandLine(engine, container.id(), SecretEnvLauncher.wrap(command, config));
             String execId = engine.create("exec " + container.id(), REQUEST_TIMEOUT,

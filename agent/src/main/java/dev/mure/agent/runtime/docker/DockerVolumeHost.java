@@ -1,20 +1,17 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.DockerClient;
-import com.github.dockerjava.api.command.InspectVolumeResponse;
-import com.github.dockerjava.api.command.ListContainersCmd;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerMount;
-import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.VolumeHost;
 import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.VolumeHost.EngineVolume;
 import dev.mure.agent.runtime.VolumeHost.VolumeUser;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.InspectedVolume;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
 import dev.mure.v1.ForeignWriter;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,10 +21,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /** The volumes of a Docker Engine's {@code local} driver. */
 final class DockerVolumeHost implements VolumeHost {
@@ -51,10 +46,10 @@ final class DockerVolumeHost implements VolumeHost {
         this.address = address;
     }
 
-    void onDescribed(Info info) {
+    void onDescribed(DaemonInfo info) {
         containerRoot = RemappedRoot.of(info).map(root -> root.uid() + ":" + root.gid()).orElse("");
-        directory = Path.of(Objects.requireNonNullElse(info.getDockerRootDir(), "/var/lib/docker"), "volumes");
-        problem = problem(address, EngineCapabilities.isRootless(info), System.getProperty("user.name").equals("root"),
+        directory = info.rootDirectory().orElse(Path.of("/var/lib/docker")).resolve("volumes");
+        problem = problem(address, info.isRootless(), System.getProperty("user.name").equals("root"),
                 directory);
     }
 
@@ -102,19 +97,20 @@ final class DockerVolumeHost implements VolumeHost {
         return new EngineVolumes(engine).list().stream().map(this::toVolume).toList();
     }
 
-    private EngineVolume toVolume(InspectVolumeResponse volume) {
-        boolean plain = address.startsWith("unix:") && "local".equals(volume.getDriver())
-                && Objects.requireNonNullElse(volume.getOptions(), Map.of()).isEmpty();
-        return new EngineVolume(volume.getName(),
-                Optional.ofNullable(volume.getMountpoint()).filter(path -> plain && !path.isEmpty()).map(Path::of),
-                Objects.requireNonNullElse(volume.getLabels(), Map.of()));
+    private EngineVolume toVolume(InspectedVolume volume) {
+        boolean plain = address.startsWith("unix:") && volume.driver().equals("local") && volume.options().isEmpty();
+        return new EngineVolume(volume.name(),
+                Optional.of(volume.mountPoint()).filter(path -> plain && !path.isEmpty()).map(Path::of), volume.labels());
     }
 
     @Override
     public EngineVolume create(String name, Map<String, String> labels)
             throws ContainerRuntimeException, InterruptedException {
-        var _ = call("create volume " + name,
-                docker -> docker.createVolumeCmd().withName(name).withLabels(labels).exec());
+        try {
+            String _ = engine.create("create volume " + name, REQUEST_TIMEOUT, "/volumes/create", Map.of("Name", name, "Labels", labels));
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
         return find(name).orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "volume " + name + " was deleted right after its creation"));
     }
@@ -133,9 +129,9 @@ final class DockerVolumeHost implements VolumeHost {
     @Override
     public List<VolumeUser> users(String name) throws ContainerRuntimeException, InterruptedException {
         List<VolumeUser> users = new ArrayList<>();
-        for (Container container : containers(docker -> docker.listContainersCmd().withVolumeFilter(List.of(name)))) {
-            users.add(new VolumeUser(new ContainerRef(label(container, ContainerLabels.TASK), container.getId()),
-                    nameOf(container), label(container, ContainerLabels.NODE), "paused".equals(container.getState())));
+        for (ListedContainer container : runningContainers(Map.of("volume", List.of(name)))) {
+            users.add(new VolumeUser(new ContainerRef(container.label(ContainerLabels.TASK), container.id()),
+                    container.name(), container.label(ContainerLabels.NODE), container.state().equals("paused")));
         }
         return users;
     }
@@ -143,18 +139,14 @@ final class DockerVolumeHost implements VolumeHost {
     @Override
     public List<ForeignMount> foreignMounts(String nodeId) throws ContainerRuntimeException, InterruptedException {
         List<ForeignMount> mounts = new ArrayList<>();
-        for (Container container : containers(DockerClient::listContainersCmd)) {
-            List<String> sources = Objects.requireNonNullElse(container.getMounts(), List.<ContainerMount>of()).stream()
-                    .filter(mount -> Boolean.TRUE.equals(mount.getRw()))
-                    .map(mount -> mount.getName() == null || mount.getName().isEmpty()
-                            ? mount.getSource()
-                            : mount.getName())
-                    .filter(Objects::nonNull).toList();
-            if (!sources.isEmpty() && !label(container, ContainerLabels.NODE).equals(nodeId)) {
-                ForeignWriter writer =
-                        ForeignWriter.newBuilder().setName(nameOf(container)).setImage(imageOf(container))
-                                .setComposeProject(label(container, "com.docker.compose.project"))
-                                .setComposeService(label(container, "com.docker.compose.service")).build();
+        for (ListedContainer container : runningContainers(Map.of())) {
+            List<String> sources = container.mounts().stream().filter(ListedContainer.MountPoint::writable)
+                    .map(mount -> mount.volume().isEmpty() ? mount.source() : mount.volume())
+                    .filter(source -> !source.isEmpty()).toList();
+            if (!sources.isEmpty() && !container.label(ContainerLabels.NODE).equals(nodeId)) {
+                ForeignWriter writer = ForeignWriter.newBuilder().setName(container.name()).setImage(imageOf(container))
+                        .setComposeProject(container.label("com.docker.compose.project"))
+                        .setComposeService(container.label("com.docker.compose.service")).build();
                 sources.forEach(source -> mounts.add(new ForeignMount(writer, source)));
             }
         }
@@ -162,31 +154,24 @@ final class DockerVolumeHost implements VolumeHost {
     }
 
     /** The list has only the image's id once its tag has moved, for example by a pull. */
-    private String imageOf(Container container) throws InterruptedException {
+    private String imageOf(ListedContainer container) throws InterruptedException {
         try {
-            return container.getImage().startsWith("sha256:")
-                    ? engine.call("inspect " + nameOf(container), INSPECT_TIMEOUT,
-                            docker -> Objects.requireNonNullElse(
-                                    docker.inspectContainerCmd(container.getId()).exec().getConfig().getImage(), ""))
-                    : container.getImage();
+            return container.image().startsWith("sha256:")
+                    ? engine.query(INSPECT_TIMEOUT).container(container.id()).config().image()
+                    : container.image();
         } catch (EngineApiException | ContainerRuntimeException e) {
-            return container.getImage(); // One container that is gone or stuck must not hide the others.
+            return container.image(); // One container that is gone or stuck must not hide the others.
         }
     }
 
-    private List<Container> containers(Function<DockerClient, ListContainersCmd> request)
+    private List<ListedContainer> runningContainers(Map<String, List<String>> filters)
             throws ContainerRuntimeException, InterruptedException {
-        return call("list containers", docker -> request.apply(docker).exec()).stream()
-                .sorted(Comparator.comparing(DockerVolumeHost::nameOf)).toList();
-    }
-
-    private static String nameOf(Container container) {
-        String[] names = Objects.requireNonNullElse(container.getNames(), new String[0]);
-        return names.length == 0 ? container.getId() : names[0].replaceFirst("^/", "");
-    }
-
-    private static String label(Container container, String key) {
-        return container.getLabels() == null ? "" : container.getLabels().getOrDefault(key, "");
+        try {
+            return engine.query(REQUEST_TIMEOUT).runningContainers(filters).stream()
+                    .sorted(Comparator.comparing(ListedContainer::name)).toList();
+        } catch (EngineApiException e) {
+            throw EngineErrors.infrastructure(e);
+        }
     }
 
     @Override
@@ -217,14 +202,5 @@ final class DockerVolumeHost implements VolumeHost {
     public boolean wasPausedSince(ContainerRef container, long nanoTime) {
         GuardedPause pause = pauses.get(container.id());
         return pause != null && pause.lastedBeyond(nanoTime);
-    }
-
-    private <T> T call(String operation, Function<DockerClient, T> call)
-            throws ContainerRuntimeException, InterruptedException {
-        try {
-            return engine.call(operation, REQUEST_TIMEOUT, call);
-        } catch (EngineApiException e) {
-            throw EngineErrors.infrastructure(e);
-        }
     }
 }

@@ -1,9 +1,6 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerConfig;
-import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.LogConfig;
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.runtime.ContainerHealth;
@@ -20,6 +17,9 @@ import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.agent.runtime.docker.images.DockerImageLoader;
 import dev.mure.agent.runtime.docker.images.ImageDigests;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
@@ -33,7 +33,6 @@ import dev.mure.v1.SlotKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -138,8 +137,7 @@ final class EngineContainers {
         int outages = engine.unreachableCount();
         if (rootlessCache.outages != outages) {
             rootlessCache = new RootlessCache(outages,
-                    EngineCapabilities
-                            .isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec())));
+                    engine.query(QUERY_TIMEOUT).info().isRootless());
         }
         return rootlessCache.isRootless;
     }
@@ -164,11 +162,7 @@ final class EngineContainers {
     /** Returns the containers of other nodes of the cluster. */
     List<NeighbourContainer> listNeighbours(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list other containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd()
-                    .withShowAll(true)
-                    .withLabelFilter(Map.of(ContainerLabels.CLUSTER, scope.clusterId()))
-                    .exec())
-                    .stream()
+            return engine.query(QUERY_TIMEOUT).containersWith(Map.of(ContainerLabels.CLUSTER, scope.clusterId())).stream()
                     .map(EngineContainers::neighbour)
                     .filter(container -> !container.nodeId().equals(scope.nodeId()))
                     .toList();
@@ -177,18 +171,17 @@ final class EngineContainers {
         }
     }
 
-    private static NeighbourContainer neighbour(Container container) {
-        Map<String, String> labels = container.getLabels();
-        String slot = labels.getOrDefault(ContainerLabels.SLOT, "");
-        return new NeighbourContainer(labels.getOrDefault(ContainerLabels.NODE, ""),
-                new ContainerRef(labels.getOrDefault(ContainerLabels.TASK, ""), container.getId()),
+    private static NeighbourContainer neighbour(ListedContainer container) {
+        String slot = container.label(ContainerLabels.SLOT);
+        return new NeighbourContainer(container.label(ContainerLabels.NODE),
+                new ContainerRef(container.label(ContainerLabels.TASK), container.id()),
                 SlotKey.newBuilder()
-                        .setServiceId(labels.getOrDefault(ContainerLabels.SERVICE_ID, ""))
+                        .setServiceId(container.label(ContainerLabels.SERVICE_ID))
                         .setSlot(slot.matches("[0-9]{1,9}") ? Integer.parseInt(slot) : 0)
                         .build(),
-                container.getMounts().stream()
-                        .map(ContainerMount::getName)
-                        .filter(name -> name != null && !EngineVolumes.isAnonymous(name))
+                container.mounts().stream()
+                        .map(ListedContainer.MountPoint::volume)
+                        .filter(name -> !name.isEmpty() && !EngineVolumes.isAnonymous(name))
                         .toList());
     }
 
@@ -256,8 +249,13 @@ final class EngineContainers {
         }
         // Only a container without a log driver of its own reveals the engine's default.
         String firstId = create(image, scope, request.withoutLogDriver(), Optional.empty());
-        LogRotation detected = LogRotation.of(outages, engine.call("inspect " + firstId, QUERY_TIMEOUT,
-                docker -> docker.inspectContainerCmd(firstId).exec().getHostConfig().getLogConfig()));
+        LogRotation detected;
+        try {
+            detected = LogRotation.of(outages, engine.query(QUERY_TIMEOUT).container(firstId).logging());
+        } catch (EngineApiException e) {
+            remove(firstId); // A task that is rejected has no container.
+            throw e;
+        }
         logRotation = detected;
         if (detected.config().isEmpty() && !request.task().hasLogDriver()) {
             return firstId;
@@ -268,7 +266,7 @@ final class EngineContainers {
 
     private String create(ImageName image, NodeScope scope, ContainerRequest request, Optional<LogConfig> logConfig)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        Optional<ContainerConfig> config = DockerFiles.hasSecretVariables(request)
+        Optional<ProcessConfig> config = DockerFiles.hasSecretVariables(request)
                 ? Optional.of(new ImageConfigs(engine).forTask(image, request))
                 : Optional.empty();
         UnaryOperator<CreateContainerCmd> customizer = files.createCustomizer(request, config);
@@ -347,8 +345,6 @@ final class EngineContainers {
 
         static final LogRotation UNKNOWN = new LogRotation(-1, Optional.empty());
 
-        /** Compared as a string, because the Docker library has two constants for this driver. */
-        private static final String JSON_FILE = LogConfig.LoggingType.JSON_FILE.getType();
         private static final String MAX_SIZE = "max-size";
         private static final LogConfig BOUNDED = new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of(MAX_SIZE,
                 Long.toString(LogRetention.MAX_FILE_BYTES), "max-file", Integer.toString(LogRetention.MAX_FILES)));
@@ -356,10 +352,8 @@ final class EngineContainers {
         /**
          * @param engineDefault the log configuration of a container that was created without one
          */
-        static LogRotation of(int outages, LogConfig engineDefault) {
-            boolean unbounded = engineDefault.getType() != null && JSON_FILE.equals(engineDefault.getType().getType())
-                    && !Objects.requireNonNullElse(engineDefault.getConfig(), Map.<String, String>of())
-                            .containsKey(MAX_SIZE);
+        static LogRotation of(int outages, InspectedContainer.Logging engineDefault) {
+            boolean unbounded = engineDefault.isJsonFile() && !engineDefault.options().containsKey(MAX_SIZE);
             return new LogRotation(outages, unbounded ? Optional.of(BOUNDED) : Optional.empty());
         }
     }

@@ -1,13 +1,11 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.Info;
-import dev.mure.agent.runtime.docker.images.ImageDigests;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,28 +25,25 @@ final class EngineDataDirectories {
     private EngineDataDirectories() {}
 
     /** Returns the data directories that are visible to this process. */
-    static List<Path> directories(Info info) {
+    static List<Path> directories(DaemonInfo info) {
         List<Path> directories = new ArrayList<>();
-        Optional.ofNullable(info.getDockerRootDir()).map(Path::of).ifPresent(directories::add);
-        if (ImageDigests.usesContainerdStore(info)) {
+        info.rootDirectory().ifPresent(directories::add);
+        if (info.usesContainerdStore()) {
             directories.add(containerdRoot(info));
         }
         return directories.stream().filter(Files::isDirectory).toList();
     }
 
     /** Returns the directory that holds the images; empty if it is not visible to this process. */
-    static Optional<Path> imageDirectory(Info info) {
-        Optional<Path> directory = ImageDigests.usesContainerdStore(info)
+    static Optional<Path> imageDirectory(DaemonInfo info) {
+        Optional<Path> directory = info.usesContainerdStore()
                 ? Optional.of(containerdRoot(info))
-                : Optional.ofNullable(info.getDockerRootDir()).map(Path::of);
+                : info.rootDirectory();
         return directory.filter(Files::isDirectory);
     }
 
-    private static Path containerdRoot(Info info) {
-        Path config = info.getRawValues().get("Containerd") instanceof Map<?, ?> containerd
-                && containerd.get("Address") instanceof String address
-                        ? Path.of(address).resolveSibling(MANAGED_CONFIG_NAME)
-                        : SYSTEM_CONFIG;
+    private static Path containerdRoot(DaemonInfo info) {
+        Path config = info.containerdSocket().map(socket -> socket.resolveSibling(MANAGED_CONFIG_NAME)).orElse(SYSTEM_CONFIG);
         try {
             Matcher root = ROOT_SETTING.matcher(Files.readString(Files.exists(config) ? config : SYSTEM_CONFIG));
             return root.find() ? Path.of(root.group(1)) : DEFAULT_ROOT;

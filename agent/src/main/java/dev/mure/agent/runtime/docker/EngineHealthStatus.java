@@ -1,15 +1,11 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.HealthState;
-import com.github.dockerjava.api.command.HealthStateLog;
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.HealthCheck;
-import com.github.dockerjava.api.model.HostConfig;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.FailedCheck;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer.Check;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer.Health;
 import java.time.Instant;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -39,12 +35,16 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
      * Interprets an inspect response. The engine also reports {@code unhealthy} when it has stopped checking a paused
      * or exited container, so that status counts only if the failing streak has reached the retries.
      */
-    static EngineHealthStatus of(InspectContainerResponse response) {
-        HealthState health = response.getState().getHealth();
-        return switch (health == null ? "" : Objects.requireNonNullElse(health.getStatus(), "")) {
+    static EngineHealthStatus of(InspectedContainer response) {
+        return response.state().health().map(health -> of(health, retries(response)))
+                .orElse(conclusive(new ContainerHealth.None()));
+    }
+
+    private static EngineHealthStatus of(Health health, long retries) {
+        return switch (health.status()) {
             case "starting" -> conclusive(new ContainerHealth.Starting());
             case "healthy" -> conclusive(new ContainerHealth.Healthy());
-            case "unhealthy" -> Objects.requireNonNullElse(health.getFailingStreak(), 0) >= retries(response)
+            case "unhealthy" -> health.failingStreak() >= retries
                     ? new EngineHealthStatus(new ContainerHealth.Unhealthy(lastOutput(health)),
                             incompleteCheckStart(health))
                     : conclusive(new ContainerHealth.Starting());
@@ -56,15 +56,10 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
      * True if a container with name servers is unhealthy only with the help of a check that does not count. The engine
      * retains five checks, which then stand for any higher number of retries.
      */
-    static boolean mayFailForLackOfDns(InspectContainerResponse response, Predicate<Instant> countsFailedCheck) {
-        HealthState health = response.getState().getHealth();
-        HostConfig host = response.getHostConfig();
-        if (health == null || host == null || host.getDns() == null || host.getDns().length == 0
-                || !of(response).isUnhealthy()) {
-            return false;
-        }
-        return log(health).reversed().stream().limit(retries(response))
-                .anyMatch(check -> !countsFailedCheck.test(Instant.parse(check.getStart())));
+    static boolean mayFailForLackOfDns(InspectedContainer response, Predicate<Instant> countsFailedCheck) {
+        return !response.nameServers().isEmpty() && of(response).isUnhealthy()
+                && response.state().health().orElseThrow().checks().reversed().stream().limit(retries(response))
+                        .anyMatch(check -> !countsFailedCheck.test(check.start()));
     }
 
     boolean isUnhealthy() {
@@ -84,59 +79,45 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
         return new EngineHealthStatus(health, Optional.empty());
     }
 
-    private static int retries(InspectContainerResponse response) {
-        return Optional.ofNullable(response.getConfig().getHealthcheck()).map(HealthCheck::getRetries)
-                .filter(retries -> retries > 0)
-                .orElse(DEFAULT_RETRIES);
+    private static long retries(InspectedContainer response) {
+        long retries = response.config().healthCheck().retries();
+        return retries > 0 ? retries : DEFAULT_RETRIES;
     }
 
-    private static Optional<Instant> incompleteCheckStart(HealthState health) {
-        return log(health).stream().reduce((_, later) -> later)
+    private static Optional<Instant> incompleteCheckStart(Health health) {
+        return health.checks().stream().reduce((_, later) -> later)
                 .filter(EngineHealthStatus::isIncomplete)
-                .map(HealthStateLog::getStart)
-                .map(Instant::parse);
+                .map(Check::start);
     }
 
     /**
      * Returns the output of the last check, skipping checks without useful output that were aborted because the
      * container stopped.
      */
-    private static String lastOutput(HealthState health) {
-        return log(health).reversed().stream()
+    private static String lastOutput(Health health) {
+        return health.checks().reversed().stream()
                 .filter(check -> !(wasAborted(check)
-                        && (output(check).isBlank() || output(check).contains(NOT_RUN_MESSAGE))))
-                .map(EngineHealthStatus::output)
+                        && (check.output().isBlank() || check.output().contains(NOT_RUN_MESSAGE))))
+                .map(Check::output)
                 .findFirst()
                 .orElse("");
     }
 
     /** Returns empty if the check passed. */
-    static Optional<FailedCheck> failure(HealthStateLog check) {
+    static Optional<FailedCheck> failure(Check check) {
         if (isIncomplete(check)) {
-            return Optional.of(FailedCheck.incomplete(output(check)));
+            return Optional.of(FailedCheck.incomplete(check.output()));
         }
-        return exitCode(check) == 0
+        return check.exitCode() == 0
                 ? Optional.empty()
-                : Optional.of(FailedCheck.exited(exitCode(check), output(check)));
+                : Optional.of(FailedCheck.exited(check.exitCode(), check.output()));
     }
 
-    private static boolean wasAborted(HealthStateLog check) {
-        return isIncomplete(check) || exitCode(check) == SIGKILL_EXIT_CODE;
+    private static boolean wasAborted(Check check) {
+        return isIncomplete(check) || check.exitCode() == SIGKILL_EXIT_CODE;
     }
 
-    private static boolean isIncomplete(HealthStateLog check) {
-        return exitCode(check) == NO_EXIT_CODE;
-    }
-
-    private static long exitCode(HealthStateLog check) {
-        return Objects.requireNonNullElse(check.getExitCodeLong(), 0L);
-    }
-
-    private static String output(HealthStateLog check) {
-        return Objects.requireNonNullElse(check.getOutput(), "");
-    }
-
-    private static List<HealthStateLog> log(HealthState health) {
-        return Objects.requireNonNullElse(health.getLog(), List.of());
+    private static boolean isIncomplete(Check check) {
+        return check.exitCode() == NO_EXIT_CODE;
     }
 }

@@ -1,13 +1,15 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.Network;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.ListedNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,17 +36,13 @@ record EngineInstance(Instant startedAt) {
     static boolean hasRestartedSince(Instant exitTime, EngineConnection engine, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            Optional<EngineInstance> ofNetwork = engine.call("list networks", timeout,
-                    docker -> docker.listNetworksCmd().withNameFilter(DEFAULT_NETWORK).exec().stream()
-                            .filter(network -> DEFAULT_NETWORK.equals(network.getName()))
-                            .map(Network::getCreated)
-                            .findFirst()
-                            .map(created -> new EngineInstance(created.toInstant())));
+            Optional<EngineInstance> ofNetwork = engine.query(timeout).networks(Map.of("name", List.of(DEFAULT_NETWORK))).stream()
+                    .filter(network -> DEFAULT_NETWORK.equals(network.name())).findFirst()
+                    .flatMap(ListedNetwork::createdAt).map(EngineInstance::new);
             boolean restarted = ofNetwork.or(() -> engine.socket().flatMap(EngineInstance::ofSocket))
                     .filter(instance -> instance.startedAfter(exitTime, Instant.now())).isPresent();
             // A socket is also new after a restart that the containers survived.
-            return restarted && (ofNetwork.isPresent() || !engine.call("info", timeout,
-                    docker -> Boolean.TRUE.equals(docker.infoCmd().exec().getRawValues().get("LiveRestoreEnabled"))));
+            return restarted && (ofNetwork.isPresent() || !engine.query(timeout).info().hasLiveRestore());
         } catch (EngineConnection.EngineApiException e) {
             log.debug("Cannot determine the engine's start time", e);
             return false;

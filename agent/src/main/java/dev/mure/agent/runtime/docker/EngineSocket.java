@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.Version;
+import dev.mure.agent.runtime.docker.engine.EngineVersion;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Mount;
 import java.nio.file.Path;
@@ -25,11 +25,8 @@ public final class EngineSocket {
     }
 
     /** True if the version response comes from a Mure manager or agent. */
-    static boolean isMure(Version version) {
-        return (version.getPlatform() != null && COMPONENT_NAME.equals(version.getPlatform().getName()))
-                || (version.getComponents() != null
-                        && version.getComponents().stream()
-                                .anyMatch(component -> COMPONENT_NAME.equals(component.getName())));
+    static boolean isMure(EngineVersion version) {
+        return version.names().contains(COMPONENT_NAME);
     }
 
     /**

@@ -1,12 +1,13 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectVolumeResponse;
 import dev.mure.agent.error.CodedError;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.EngineQueries;
+import dev.mure.agent.runtime.docker.engine.InspectedVolume;
 import dev.mure.features.VolumeNames;
 import dev.mure.v1.ErrorReason.Code;
 import dev.mure.v1.Mount;
@@ -14,7 +15,6 @@ import dev.mure.v1.VolumeDriver;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -47,7 +47,7 @@ record EngineVolumes(EngineConnection engine) {
                     || desired.equals(VolumeDriver.getDefaultInstance())) {
                 continue;
             }
-            Optional<InspectVolumeResponse> existing = find(mount.getSource());
+            Optional<InspectedVolume> existing = find(mount.getSource());
             if (existing.isPresent()) {
                 Optional<String> difference = difference(desired, existing.get());
                 if (difference.isPresent() && !wasUsedBy(request, mount.getSource())) {
@@ -60,12 +60,12 @@ record EngineVolumes(EngineConnection engine) {
     }
 
     /** Describes the mismatch, for example {@code device=/a, not device=/b}; empty if there is none. */
-    static Optional<String> difference(VolumeDriver desired, InspectVolumeResponse existing) {
-        String driver = Objects.requireNonNullElse(existing.getDriver(), "");
+    static Optional<String> difference(VolumeDriver desired, InspectedVolume existing) {
+        String driver = existing.driver();
         if (!desired.getName().isEmpty() && !withoutLatestTag(desired.getName()).equals(withoutLatestTag(driver))) {
             return Optional.of("driver " + driver + ", not " + desired.getName());
         }
-        Map<String, String> options = new TreeMap<>(Objects.requireNonNullElse(existing.getOptions(), Map.of()));
+        Map<String, String> options = new TreeMap<>(existing.options());
         Map<String, String> desiredOptions = new TreeMap<>();
         desired.getOptionsList().forEach(option -> desiredOptions.put(option.getKey(), option.getValue()));
         return desiredOptions.isEmpty() || desiredOptions.equals(options)
@@ -85,14 +85,13 @@ record EngineVolumes(EngineConnection engine) {
         return extra.isEmpty() ? "no other options" : extra;
     }
 
-    Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {
+    Optional<InspectedVolume> find(String name) throws ContainerRuntimeException, InterruptedException {
         if (VolumeNames.requiresPlugin(name)) {
             // Such a name cannot be part of a path: the engine resolves ".." and "//" even if they are escaped.
-            return list().stream().filter(volume -> name.equals(volume.getName())).findFirst();
+            return list().stream().filter(volume -> name.equals(volume.name())).findFirst();
         }
         try {
-            return Optional.of(engine.call("inspect volume " + name, REQUEST_TIMEOUT,
-                    docker -> docker.inspectVolumeCmd(name).exec()));
+            return Optional.of(engine.query(REQUEST_TIMEOUT).volume(name));
         } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
@@ -104,12 +103,9 @@ record EngineVolumes(EngineConnection engine) {
     private boolean wasUsedBy(ContainerRequest request, String volume)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list containers with " + volume, REQUEST_TIMEOUT, docker -> docker.listContainersCmd()
-                    .withShowAll(true)
-                    .withVolumeFilter(List.of(volume))
-                    .withLabelFilter(Map.of(ContainerLabels.SERVICE_ID, request.serviceId(), ContainerLabels.REVISION,
-                            Long.toString(request.revision())))
-                    .exec()).size() > 0;
+            List<String> labels = EngineQueries.labelFilter(Map.of(ContainerLabels.SERVICE_ID, request.serviceId(),
+                    ContainerLabels.REVISION, Long.toString(request.revision())));
+            return !engine.query(REQUEST_TIMEOUT).allContainers(Map.of("volume", List.of(volume), "label", labels)).isEmpty();
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
@@ -118,17 +114,15 @@ record EngineVolumes(EngineConnection engine) {
     /** Returns the names of all volumes that are not anonymous. */
     List<String> listNamed() throws ContainerRuntimeException, InterruptedException {
         return list().stream()
-                .map(InspectVolumeResponse::getName)
+                .map(InspectedVolume::name)
                 .filter(name -> !isAnonymous(name))
                 .limit(MAX_VOLUMES)
                 .toList();
     }
 
-    List<InspectVolumeResponse> list() throws ContainerRuntimeException, InterruptedException {
+    List<InspectedVolume> list() throws ContainerRuntimeException, InterruptedException {
         try {
-            List<InspectVolumeResponse> volumes = engine.call("list volumes", REQUEST_TIMEOUT,
-                    docker -> docker.listVolumesCmd().exec().getVolumes());
-            return Objects.requireNonNullElse(volumes, List.of());
+            return engine.query(REQUEST_TIMEOUT).volumes();
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }

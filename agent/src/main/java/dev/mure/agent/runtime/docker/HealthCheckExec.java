@@ -1,20 +1,18 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectExecResponse;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCheck;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.InspectedExec;
 import dev.mure.node.Deadline;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -30,17 +28,15 @@ record HealthCheckExec(EngineConnection engine, ContainerRef container) {
     Optional<FailedCheck> run(List<String> commandLine, Duration timeout)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         Deadline deadline = Deadline.after(timeout);
-        String id = engine.call("exec " + container.id(), REQUEST_TIMEOUT,
-                docker -> docker.execCreateCmd(container.id()).withCmd(commandLine.toArray(String[]::new)).exec()
-                        .getId());
+        String id = engine.create("exec " + container.id(), REQUEST_TIMEOUT, "/containers/" + container.id() + "/exec", Map.of("Cmd", commandLine));
         Optional<String> startError = start(id);
         if (startError.isPresent()) {
             return startError.map(FailedCheck::incomplete);
         }
         while (true) {
-            InspectExecResponse status = inspect(id);
-            if (!Boolean.TRUE.equals(status.isRunning())) {
-                long code = Objects.requireNonNullElse(status.getExitCodeLong(), -1L);
+            InspectedExec status = engine.query(REQUEST_TIMEOUT).exec(id);
+            if (!status.running()) {
+                long code = status.exitCode().orElse(-1);
                 return code == 0 ? Optional.empty() : Optional.of(FailedCheck.exited(code, ""));
             }
             if (deadline.isExpired()) {
@@ -54,23 +50,14 @@ record HealthCheckExec(EngineConnection engine, ContainerRef container) {
     /** Kills the exec if {@link #run} started it. Unlike ours, the checks of the engine have their output attached. */
     void killIfEarlyCheck(String id, List<String> commandLine)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        InspectExecResponse status = inspect(id);
-        InspectExecResponse.ProcessConfig process = status.getProcessConfig();
-        List<String> executed = new ArrayList<>(List.of(process.getEntryPoint()));
-        executed.addAll(Objects.requireNonNullElse(process.getArguments(), List.of()));
-        if (executed.equals(commandLine) && Boolean.FALSE.equals(status.isOpenStdout())
-                && Boolean.TRUE.equals(status.isRunning())) {
+        InspectedExec status = engine.query(REQUEST_TIMEOUT).exec(id);
+        if (status.commandLine().equals(commandLine) && status.detached() && status.running()) {
             kill(status);
         }
     }
 
-    private InspectExecResponse inspect(String id)
-            throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        return engine.call("inspect exec", REQUEST_TIMEOUT, docker -> docker.inspectExecCmd(id).exec());
-    }
-
-    private void kill(InspectExecResponse status) throws InterruptedException {
-        ContainerProcesses.killTree(container, Objects.requireNonNullElse(status.getPidLong(), 0L));
+    private void kill(InspectedExec status) throws InterruptedException {
+        ContainerProcesses.killTree(container, status.pid());
     }
 
     /** Returns the error if the engine cannot start the command, for example because the image lacks its program. */

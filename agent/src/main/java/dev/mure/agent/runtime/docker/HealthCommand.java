@@ -1,20 +1,15 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.HealthState;
-import com.github.dockerjava.api.command.HealthStateLog;
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.HealthCheck;
 import dev.mure.agent.runtime.FailedCheck;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.agent.runtime.health.HealthTimings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A running container's health command, as the engine has merged it from the spec and the image, and the engine's
@@ -35,53 +30,40 @@ record HealthCommand(List<String> commandLine, Duration interval, Duration timeo
     private static final Duration TIMER_TOLERANCE = Duration.ofSeconds(1);
 
     /** Interprets the inspect response of a running container; empty if the engine runs no check. */
-    static Optional<HealthCommand> of(InspectContainerResponse response) {
-        HealthCheck check = response.getConfig().getHealthcheck();
-        HealthState health = response.getState().getHealth();
-        String startedAt = response.getState().getStartedAt();
-        if (check == null || check.getTest() == null || check.getTest().size() < 2 || health == null
-                || startedAt == null) {
+    static Optional<HealthCommand> of(InspectedContainer response) {
+        ProcessConfig.HealthCheck check = response.config().healthCheck();
+        InspectedContainer.State state = response.state();
+        if (check.test().size() < 2 || state.health().isEmpty()) {
             return Optional.empty();
         }
-        Instant started = Instant.parse(startedAt);
-        Instant idleSince = started;
+        Instant idleSince = state.startedAt();
         Duration lastWait = Duration.ZERO;
         Optional<FailedCheck> lastFailure = Optional.empty();
-        for (HealthStateLog entry : Objects.requireNonNullElse(health.getLog(), List.<HealthStateLog>of())) {
-            lastWait = Duration.between(idleSince, Instant.parse(entry.getStart()));
-            idleSince = Instant.parse(entry.getEnd());
+        for (InspectedContainer.Check entry : state.health().get().checks()) {
+            lastWait = Duration.between(idleSince, entry.start());
+            idleSince = entry.end();
             lastFailure = EngineHealthStatus.failure(entry);
         }
-        boolean paused = !"running".equals(response.getState().getStatus());
-        return Optional.of(new HealthCommand(commandLine(check.getTest(), response),
-                orDefault(check.getInterval(), HealthTimings.DEFAULT_INTERVAL),
-                orDefault(check.getTimeout(), HealthTimings.DEFAULT_TIMEOUT),
-                ContainerLabels.startInterval(Objects.requireNonNullElse(response.getConfig().getLabels(), Map.of()))
-                        .orElse(orDefault(check.getStartInterval(), HealthTimings.DEFAULT_START_INTERVAL)),
-                started.plus(orDefault(check.getStartPeriod(), 0)), idleSince, lastWait, paused,
-                Objects.requireNonNullElse(response.getExecIds(), List.of()), lastFailure));
+        return Optional.of(new HealthCommand(commandLine(check.test(), response.config().shell()),
+                orDefault(check.interval(), HealthTimings.DEFAULT_INTERVAL),
+                orDefault(check.timeout(), HealthTimings.DEFAULT_TIMEOUT),
+                ContainerLabels.startInterval(response.config().labels())
+                        .orElse(orDefault(check.startInterval(), HealthTimings.DEFAULT_START_INTERVAL)),
+                state.startedAt().plus(orDefault(check.startPeriod(), 0)), idleSince, lastWait,
+                !state.status().equals("running"), response.execIds(), lastFailure));
     }
 
-    private static List<String> commandLine(List<String> test, InspectContainerResponse response) {
+    private static List<String> commandLine(List<String> test, List<String> shell) {
         List<String> commandLine = new ArrayList<>();
         if (test.getFirst().equals("CMD-SHELL")) {
-            commandLine.addAll(shell(response));
+            commandLine.addAll(shell.isEmpty() ? DEFAULT_SHELL : shell);
         }
         commandLine.addAll(test.subList(1, test.size()));
         return List.copyOf(commandLine);
     }
 
-    /** The Docker library has no field for the shell. */
-    private static List<String> shell(InspectContainerResponse response) {
-        if (response.getRawValues().get("Config") instanceof Map<?, ?> config
-                && config.get("Shell") instanceof List<?> shell && !shell.isEmpty()) {
-            return shell.stream().map(String::valueOf).toList();
-        }
-        return DEFAULT_SHELL;
-    }
-
-    private static Duration orDefault(@Nullable Long nanos, long defaultNanos) {
-        return Duration.ofNanos(nanos == null || nanos <= 0 ? defaultNanos : nanos);
+    private static Duration orDefault(long nanos, long defaultNanos) {
+        return Duration.ofNanos(nanos <= 0 ? defaultNanos : nanos);
     }
 
     /** True if no check may begin now. Any command in the container may be a check. */

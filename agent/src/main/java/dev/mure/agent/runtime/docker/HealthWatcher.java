@@ -122,8 +122,7 @@ final class HealthWatcher {
     /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */
     private Instant requireContainerd(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("list processes of " + container.id(), REQUEST_TIMEOUT,
-                    docker -> docker.topContainerCmd(container.id()).exec());
+            var _ = engine.get("list processes of " + container.id(), REQUEST_TIMEOUT, "/containers/" + container.id() + "/top", json -> json);
         } catch (EngineApiException e) {
             // A proxy in front of the engine may forbid this call.
             if (e.status() >= SERVER_ERROR && !e.reason().startsWith(PS_ERROR_PREFIX)) {
@@ -131,11 +130,7 @@ final class HealthWatcher {
             }
         }
         try {
-            return engine
-                    .call("info", REQUEST_TIMEOUT,
-                            docker -> Optional.ofNullable(docker.infoCmd().exec().getSystemTime()))
-                    .map(Instant::parse)
-                    .orElseGet(Instant::now);
+            return engine.query(REQUEST_TIMEOUT).info().time().orElseGet(Instant::now);
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }

@@ -1,12 +1,11 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.command.InspectImageResponse;
-import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.node.registry.ImageName;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,23 +29,12 @@ final class ImageConfigs {
         this.engine = engine;
     }
 
-    /** Returns the configuration of the platform that the engine prefers; empty if the engine does not report it. */
-    Optional<ContainerConfig> inspect(String image, Duration timeout)
-            throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        InspectImageResponse response =
-                engine.call("inspect image " + image, timeout, docker -> docker.inspectImageCmd(image).exec());
-        if (response.getOs() == null || response.getOs().isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.ofNullable(response.getConfig());
-    }
-
     /** Returns a configuration with the entrypoint and the command that a task inherits from its image. */
-    ContainerConfig forTask(ImageName image, ContainerRequest request)
+    ProcessConfig forTask(ImageName image, ContainerRequest request)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         // An inspection may describe another platform than the requested one.
         if (request.spec().getPlatform().isEmpty()) {
-            Optional<ContainerConfig> config = inspect(image.reference(), QUERY_TIMEOUT);
+            Optional<ProcessConfig> config = engine.query(QUERY_TIMEOUT).image(image.reference()).config();
             if (config.isPresent()) {
                 return config.get();
             }
@@ -55,16 +43,17 @@ final class ImageConfigs {
     }
 
     /** The container has neither the task's name nor its labels, so that a restarted agent never adopts it. */
-    private ContainerConfig readFromTemporaryContainer(ImageName image, ContainerRequest request)
+    private ProcessConfig readFromTemporaryContainer(ImageName image, ContainerRequest request)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         String name = "mure-inspect-" + request.taskId();
         removeIfExists(name); // An earlier attempt may have been interrupted.
         try {
-            return engine.call("create " + name, OPERATION_TIMEOUT, docker -> {
+            String id = engine.call("create " + name, OPERATION_TIMEOUT, docker -> {
                 CreateContainerCmd create = docker.createContainerCmd(image.reference()).withName(name);
                 ContainerCreateRequest.configureProcess(create, request.spec());
-                return docker.inspectContainerCmd(create.exec().getId()).exec().getConfig();
+                return create.exec().getId();
             });
+            return engine.query(QUERY_TIMEOUT).container(id).config();
         } finally {
             removeIfExists(name);
         }

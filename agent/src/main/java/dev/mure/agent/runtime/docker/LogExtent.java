@@ -1,14 +1,13 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.LogConfig;
 import com.google.protobuf.Timestamp;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,10 +34,10 @@ final class LogExtent {
     }
 
     /** Returns the time of the first line, if the engine may have deleted earlier ones. */
-    Optional<Timestamp> rotatedAt(LogConfig config, Instant startedAt) {
-        Map<String, String> options = Objects.requireNonNullElse(config.getConfig(), Map.of());
+    Optional<Timestamp> rotatedAt(InspectedContainer.Logging config, Instant startedAt) {
+        Map<String, String> options = config.options();
         // The other defaults are those of the local driver, which also caches the logs of remote drivers.
-        boolean json = isJsonFile(config);
+        boolean json = config.isJsonFile();
         Matcher size = SIZE.matcher(options.getOrDefault("max-size", json ? "" : "20m").toLowerCase(Locale.ROOT));
         String files = options.getOrDefault("max-file", json ? "1" : "5");
         if (firstChunkAt.isEmpty() || !size.matches() || !files.matches("[0-9]{1,9}")) {
@@ -51,9 +50,5 @@ final class LogExtent {
         int exponent = size.group(2).isEmpty() ? 0 : "kmgtp".indexOf(size.group(2)) + 1;
         double fileBytes = Double.parseDouble(size.group(1)) * Math.pow(1000, exponent);
         return firstChunkAt.filter(_ -> bytes >= MARGIN * fileBytes * fullFiles);
-    }
-
-    static boolean isJsonFile(LogConfig config) {
-        return config.getType() != null && config.getType().getType().equals("json-file");
     }
 }

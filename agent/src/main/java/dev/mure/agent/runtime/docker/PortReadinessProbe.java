@@ -1,23 +1,18 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.ContainerConfig;
-import com.github.dockerjava.api.model.ExposedPort;
-import com.github.dockerjava.api.model.HostConfig;
-import com.github.dockerjava.api.model.InternetProtocol;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.SocketTables;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.NetworkEndpoint;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Detects whether a server without a health check is not listening yet. In a network its name resolves as soon as it
@@ -31,47 +26,35 @@ record PortReadinessProbe(Path proc, ImageLookup images) {
 
     /** Looks up the configuration of an image; empty if it is unknown. */
     interface ImageLookup {
-        Optional<ContainerConfig> config(String imageId)
+        Optional<ProcessConfig> config(String imageId)
                 throws EngineApiException, ContainerRuntimeException, InterruptedException;
     }
 
     static PortReadinessProbe of(EngineConnection engine) {
-        return new PortReadinessProbe(Path.of("/proc"), image -> new ImageConfigs(engine).inspect(image, TIMEOUT));
+        return new PortReadinessProbe(Path.of("/proc"), image -> engine.query(TIMEOUT).image(image).config());
     }
 
     /** Time after which a container counts as running even if it is not listening. */
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Set<String> BUILT_IN_NETWORKS = Set.of("bridge", "host", "none");
 
-    boolean isAwaitingListen(InspectContainerResponse response, Instant now)
+    boolean isAwaitingListen(InspectedContainer response, Instant now)
             throws ContainerRuntimeException, InterruptedException {
-        InspectContainerResponse.ContainerState state = response.getState();
-        return "running".equals(state.getStatus()) && state.getHealth() == null
-                && Instant.parse(Objects.requireNonNull(state.getStartedAt())).plus(TIMEOUT).isAfter(now)
-                && !BUILT_IN_NETWORKS.containsAll(response.getNetworkSettings().getNetworks().keySet())
-                && hasTcpPort(response.getConfig().getExposedPorts())
-                && !isListening(Objects.requireNonNullElse(state.getPidLong(), 0L))
-                && imageMayExposePort(response);
+        InspectedContainer.State state = response.state();
+        return state.status().equals("running") && state.health().isEmpty()
+                && state.startedAt().plus(TIMEOUT).isAfter(now)
+                && !response.endpoints().stream().map(NetworkEndpoint::networkName).allMatch(BUILT_IN_NETWORKS::contains)
+                && response.config().exposesTcpPort() && !isListening(state.pid()) && imageMayExposePort(response);
     }
 
-    private boolean imageMayExposePort(InspectContainerResponse response)
+    private boolean imageMayExposePort(InspectedContainer response)
             throws ContainerRuntimeException, InterruptedException {
-        boolean publishes = Optional.ofNullable(response.getHostConfig()).map(HostConfig::getPortBindings)
-                .filter(ports -> !ports.getBindings().isEmpty()).isPresent();
-        if (!publishes) {
-            return true;
-        }
         try {
-            Optional<ContainerConfig> config = images.config(response.getImageId());
-            return config.isEmpty() || hasTcpPort(config.get().getExposedPorts());
+            return !response.publishes()
+                    || images.config(response.imageId()).map(ProcessConfig::exposesTcpPort).orElse(true);
         } catch (EngineApiException e) {
             return true; // The image was removed by force; the wait is bounded anyway.
         }
-    }
-
-    private static boolean hasTcpPort(ExposedPort @Nullable [] exposed) {
-        return exposed != null
-                && Arrays.stream(exposed).anyMatch(port -> port.getProtocol() != InternetProtocol.UDP);
     }
 
     /** True if the process listens, or if that cannot be determined, so that the task is not delayed. */

@@ -1,11 +1,10 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.files.TaskFileMounts.Entry;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,16 +24,15 @@ record RemappedRoot(int uid, int gid) {
      * Returns the engine's mapping; empty if its containers cannot use the agent's files, as with a rootless engine,
      * which has its own {@code /run}.
      */
-    static Optional<RemappedRoot> of(Info info) {
-        if (EngineCapabilities.isRootless(info)) {
+    static Optional<RemappedRoot> of(DaemonInfo info) {
+        if (info.isRootless()) {
             return Optional.empty();
         }
-        List<String> options = Objects.requireNonNullElse(info.getSecurityOptions(), List.of());
-        if (options.stream().noneMatch(option -> option.contains("name=userns"))) {
+        if (!info.remapsUsers()) {
             return Optional.of(IDENTITY);
         }
         // Such an engine names its data directory after the remapped uid and gid.
-        Matcher directory = DATA_DIRECTORY.matcher(Objects.requireNonNullElse(info.getDockerRootDir(), ""));
+        Matcher directory = DATA_DIRECTORY.matcher(info.rootDirectory().map(Path::toString).orElse(""));
         return directory.matches()
                 ? Optional.of(
                         new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))

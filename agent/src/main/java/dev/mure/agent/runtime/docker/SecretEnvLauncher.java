@@ -1,24 +1,22 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.Mount;
 import com.github.dockerjava.api.model.MountType;
 import dev.mure.agent.files.SelinuxLabel;
 import dev.mure.agent.runtime.BundledExecutable;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exposes secrets as environment variables of a container's process. The engine would write variables to its disk and
@@ -52,14 +50,14 @@ record SecretEnvLauncher(BundledExecutable executable) {
      * Returns the command that the container would run without the launcher, with the image's defaults where the spec
      * sets none.
      */
-    static List<String> command(ContainerSpec spec, ContainerConfig image) throws ContainerRuntimeException {
+    static List<String> command(ContainerSpec spec, ProcessConfig image) throws ContainerRuntimeException {
         List<String> command = new ArrayList<>(spec.getCommandList());
         boolean useImageEntrypoint = command.isEmpty();
         if (useImageEntrypoint) {
-            command.addAll(listOrEmpty(image.getEntrypoint()));
+            command.addAll(image.entrypoint());
         }
         command.addAll(
-                useImageEntrypoint && spec.getArgsCount() == 0 ? listOrEmpty(image.getCmd()) : spec.getArgsList());
+                useImageEntrypoint && spec.getArgsCount() == 0 ? image.command() : spec.getArgsList());
         if (command.isEmpty()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "No command specified");
         }
@@ -97,8 +95,8 @@ record SecretEnvLauncher(BundledExecutable executable) {
      * Runs an exec command through the container's launcher, if it has one, so that the command gets the same secrets
      * and the engine again sees only their names. The command's own variables take precedence.
      */
-    static TaskCommand wrap(TaskCommand command, ContainerConfig container) {
-        List<String> entrypoint = listOrEmpty(container.getEntrypoint());
+    static TaskCommand wrap(TaskCommand command, ProcessConfig container) {
+        List<String> entrypoint = container.entrypoint();
         if (entrypoint.indexOf(LAUNCHER_PATH) != 0) {
             return command;
         }
@@ -112,9 +110,5 @@ record SecretEnvLauncher(BundledExecutable executable) {
 
     private static String variableArgument(String name) {
         return name + '=' + VARIABLES_DIRECTORY + '/' + name;
-    }
-
-    private static List<String> listOrEmpty(String @Nullable [] array) {
-        return array == null ? List.of() : Arrays.asList(array);
     }
 }

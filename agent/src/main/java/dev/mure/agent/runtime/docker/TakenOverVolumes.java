@@ -1,14 +1,13 @@
 package dev.mure.agent.runtime.docker;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.command.InspectImageResponse;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.ContainerMount;
+import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.EngineImage;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Mount;
@@ -16,8 +15,6 @@ import dev.mure.v1.VolumeTakeover;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,11 +31,15 @@ record TakenOverVolumes(EngineConnection engine) {
     /** Deleting takes as long as the volume has files. */
     private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(10);
 
-    /** Returns the volumes that a container has taken over. */
-    static List<String> of(InspectContainerResponse container) {
-        String names = Objects.requireNonNullElse(container.getConfig().getLabels(), Map.<String, String>of())
-                .getOrDefault(ContainerLabels.TAKEN_OVER_VOLUMES, "");
-        return Stream.of(names.split(",")).filter(EngineVolumes::isAnonymous).toList();
+    /** Returns the volumes that a container has taken over; none if the engine cannot tell. */
+    List<String> of(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        try {
+            String names = engine.query(QUERY_TIMEOUT).labelsOf(container.id())
+                    .getOrDefault(ContainerLabels.TAKEN_OVER_VOLUMES, "");
+            return Stream.of(names.split(",")).filter(EngineVolumes::isAnonymous).toList();
+        } catch (EngineApiException e) {
+            return List.of(); // The container is gone, or must be removed nevertheless.
+        }
     }
 
     /** Returns the request with mounts of the earlier task's volumes, as far as its container still exists. */
@@ -48,24 +49,22 @@ record TakenOverVolumes(EngineConnection engine) {
         if (takeover.getPathsCount() == 0) {
             return request;
         }
-        List<Container> earlier = engine.call("list containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd()
-                .withShowAll(true).withLabelFilter(ContainerLabels.forTask(scope, takeover.getTaskId())).exec());
+        List<ListedContainer> earlier = engine.query(QUERY_TIMEOUT).containersWith(ContainerLabels.forTask(scope, takeover.getTaskId()));
         if (earlier.isEmpty()) {
             return request;
         }
-        InspectImageResponse next = engine.call("inspect image " + image.reference(), QUERY_TIMEOUT,
-                docker -> docker.inspectImageCmd(image.reference()).exec());
-        List<String> paths = Objects.equals(next.getId(), earlier.getFirst().getImageId())
+        EngineImage next = engine.query(QUERY_TIMEOUT).image(image.reference());
+        List<String> paths = next.id().equals(earlier.getFirst().imageId())
                 ? takeover.getPathsList()
                 : takeover.getLastingPathsList();
         ContainerSpec.Builder spec = request.spec().toBuilder();
         List<String> names = new ArrayList<>();
-        for (ContainerMount mount : earlier.getFirst().getMounts()) {
-            if (mount.getName() != null && EngineVolumes.isAnonymous(mount.getName())
-                    && paths.contains(mount.getDestination())) {
-                spec.addMountsBuilder().setType(Mount.Type.VOLUME).setSource(mount.getName())
-                        .setTarget(mount.getDestination());
-                names.add(mount.getName());
+        for (ListedContainer.MountPoint mount : earlier.getFirst().mounts()) {
+            if (EngineVolumes.isAnonymous(mount.volume())
+                    && paths.contains(mount.destination())) {
+                spec.addMountsBuilder().setType(Mount.Type.VOLUME).setSource(mount.volume())
+                        .setTarget(mount.destination());
+                names.add(mount.volume());
             }
         }
         if (!names.isEmpty()) {

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.files.SampleFiles;
 import dev.mure.agent.files.TaskFile;
+import dev.mure.agent.json.JsonView;
+import dev.mure.agent.json.JsonViews;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -15,6 +16,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccessContract;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskOutput;
@@ -170,15 +172,15 @@ class ContainerFilesTest {
 
     @Test
     void theLauncherResolvesTheCommandFromSpecAndImage() throws Exception {
-        ContainerConfig image =
-                new ContainerConfig().withEntrypoint(new String[]{"serve"}).withCmd(new String[]{"all"});
+        ProcessConfig image =
+                ProcessConfig.of(JsonViews.of("{'Entrypoint': ['serve'], 'Cmd': ['all']}"));
         ContainerSpec.Builder spec = ContainerSpec.newBuilder();
         assertThat(SecretEnvLauncher.command(spec.build(), image)).containsExactly("serve", "all");
         assertThat(SecretEnvLauncher.command(spec.addArgs("one").build(), image)).containsExactly("serve", "one");
         assertThat(SecretEnvLauncher.command(spec.addCommand("other").build(), image)).containsExactly("other", "one");
         assertThat(SecretEnvLauncher.command(spec.clearArgs().build(), image)).containsExactly("other");
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> SecretEnvLauncher.command(ContainerSpec.getDefaultInstance(), new ContainerConfig()))
+                .isThrownBy(() -> SecretEnvLauncher.command(ContainerSpec.getDefaultInstance(), ProcessConfig.of(JsonView.EMPTY)))
                 .withMessage("No command specified");
     }
 

@@ -2,10 +2,10 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.mure.agent.json.JsonViews;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import dev.mure.v1.PortConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -101,7 +101,7 @@ class ContainerInspectionTest {
 
     private static ContainerInspection inspection(boolean rootless, String json) throws Exception {
         return ContainerInspection.of(
-                DockerClientConfig.getDefaultObjectMapper().readValue(json, InspectContainerResponse.class), false,
+                InspectedContainer.of(JsonViews.of(json)), false,
                 rootless);
     }
 }

@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.mure.agent.json.JsonViews;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -72,12 +72,12 @@ class EarlyCheckScheduleTest {
 
     @Test
     void readsTheCommandFromTheEngineAndWaitsForARunningOne() throws Exception {
-        HealthCommand command = HealthCommand.of(DockerClientConfig.getDefaultObjectMapper().readValue("""
+        HealthCommand command = HealthCommand.of(InspectedContainer.of(JsonViews.of("""
                 {"State": {"Status": "running", "StartedAt": "1970-01-01T00:00:00Z", "Health": {"Log": [
                    {"Start": "1970-01-01T01:00:30+01:00", "End": "1970-01-01T01:00:31+01:00"}]}},
                  "ExecIDs": ["other"],
                  "Config": {"Shell": ["/bin/bash", "-ec"], "Healthcheck": {"Test": ["CMD-SHELL", "check it"]}}}
-                """, InspectContainerResponse.class)).orElseThrow();
+                """))).orElseThrow();
 
         assertThat(command).isEqualTo(new HealthCommand(List.of("/bin/bash", "-ec", "check it"), Duration.ofSeconds(30),
                 Duration.ofSeconds(30), Duration.ofSeconds(5), Instant.EPOCH, Instant.ofEpochSecond(31),

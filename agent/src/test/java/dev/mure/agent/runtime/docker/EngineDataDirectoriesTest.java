@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.model.Info;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.mure.agent.json.JsonViews;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,9 +41,9 @@ class EngineDataDirectoriesTest {
                 .containsExactly(docker, containerd);
     }
 
-    private Info engine(String driverStatus) throws Exception {
-        return DockerClientConfig.getDefaultObjectMapper().readValue("""
+    private DaemonInfo engine(String driverStatus) throws Exception {
+        return new DaemonInfo(JsonViews.of("""
                 {"DockerRootDir": "%s", "DriverStatus": [%s], "Containerd": {"Address": "%s/containerd.sock"}}
-                """.formatted(docker, driverStatus, hostRoot), Info.class);
+                """.formatted(docker, driverStatus, hostRoot)));
     }
 }

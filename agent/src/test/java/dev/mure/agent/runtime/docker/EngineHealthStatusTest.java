@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.mure.agent.json.JsonViews;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import java.time.Instant;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -21,10 +21,10 @@ class EngineHealthStatusTest {
         String log = IntStream.rangeClosed(1, 5)
                 .mapToObj(second -> "{\"Start\": \"%s\", \"ExitCode\": 1}".formatted(Instant.ofEpochSecond(second)))
                 .collect(Collectors.joining(","));
-        InspectContainerResponse container = DockerClientConfig.getDefaultObjectMapper().readValue("""
-                {"State": {"Health": {"Status": "unhealthy", "FailingStreak": 20, "Log": [%s]}},
+        InspectedContainer container = InspectedContainer.of(JsonViews.of("""
+                {"State": {"Status": "running", "Health": {"Status": "unhealthy", "FailingStreak": 20, "Log": [%s]}},
                  "Config": {"Healthcheck": {"Retries": %d}}, "HostConfig": {"Dns": [%s]}}
-                """.formatted(log, retries, hasNameServer ? "\"10.127.240.1\"" : ""), InspectContainerResponse.class);
+                """.formatted(log, retries, hasNameServer ? "\"10.127.240.1\"" : "")));
 
         assertThat(EngineHealthStatus.mayFailForLackOfDns(container, began -> began.getEpochSecond() >= dnsSecond))
                 .isEqualTo(excused);

@@ -2,9 +2,9 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.model.LogConfig;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
 import dev.mure.v1.LogLine;
 import java.time.Instant;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ class LogExtentTest {
             extent.add(chunk);
         }
 
-        assertThat(extent.rotatedAt(new LogConfig(LogConfig.LoggingType.fromValue(driver), options), Instant.EPOCH)
+        assertThat(extent.rotatedAt(new InspectedContainer.Logging(driver, options), Instant.EPOCH)
                 .isPresent()).isEqualTo(rotated);
     }
 }

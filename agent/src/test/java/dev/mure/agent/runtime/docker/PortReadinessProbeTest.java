@@ -2,9 +2,10 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.ContainerConfig;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.mure.agent.json.JsonView;
+import dev.mure.agent.json.JsonViews;
+import dev.mure.agent.runtime.docker.engine.InspectedContainer;
+import dev.mure.agent.runtime.docker.engine.ProcessConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -58,15 +59,15 @@ class PortReadinessProbeTest {
     @Test
     void doesNotWaitForAPortExposedOnlyByPublishing() throws Exception {
         writeSocketTables(HEADER, HEADER);
-        InspectContainerResponse published = DockerClientConfig.getDefaultObjectMapper().readValue("""
+        InspectedContainer published = InspectedContainer.of(JsonViews.of("""
                 {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"}, "Image": "sha256:1",
                  "NetworkSettings": {"Networks": {"shop": {}}},
                  "HostConfig": {"PortBindings": {"9001/tcp": [{"HostPort": "9001"}]}},
                  "Config": {"ExposedPorts": {"9001/tcp": {}}}}
-                """.formatted(STARTED), InspectContainerResponse.class);
+                """.formatted(STARTED)));
 
         assertThat(isAwaited(published, STARTED)).isFalse();
-        PortReadinessProbe exposed = new PortReadinessProbe(proc, _ -> Optional.of(published.getConfig()));
+        PortReadinessProbe exposed = new PortReadinessProbe(proc, _ -> Optional.of(published.config()));
         assertThat(exposed.isAwaitingListen(published, STARTED)).as("the image exposes it too").isTrue();
         PortReadinessProbe unknown = new PortReadinessProbe(proc, _ -> Optional.empty());
         assertThat(unknown.isAwaitingListen(published, STARTED)).as("the image may expose it too").isTrue();
@@ -77,8 +78,8 @@ class PortReadinessProbeTest {
         return isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED);
     }
 
-    private boolean isAwaited(InspectContainerResponse container, Instant now) throws Exception {
-        return new PortReadinessProbe(proc, _ -> Optional.of(new ContainerConfig())).isAwaitingListen(container, now);
+    private boolean isAwaited(InspectedContainer container, Instant now) throws Exception {
+        return new PortReadinessProbe(proc, _ -> Optional.of(ProcessConfig.of(JsonView.EMPTY))).isAwaitingListen(container, now);
     }
 
     private void writeSocketTables(String tcp, String tcp6) throws Exception {
@@ -87,11 +88,11 @@ class PortReadinessProbeTest {
         Files.writeString(net.resolve("tcp6"), tcp6);
     }
 
-    private static InspectContainerResponse container(String network, String exposed, String health) throws Exception {
-        return DockerClientConfig.getDefaultObjectMapper().readValue("""
+    private static InspectedContainer container(String network, String exposed, String health) throws Exception {
+        return InspectedContainer.of(JsonViews.of("""
                 {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"%s},
                  "NetworkSettings": {"Networks": {"%s": {}}},
                  "Config": {"ExposedPorts": %s}}
-                """.formatted(STARTED, health, network, exposed), InspectContainerResponse.class);
+                """.formatted(STARTED, health, network, exposed)));
     }
 }

@@ -172,10 +172,15 @@ public final class PrivateEngine {
 
     /** Loads an image with the given name that declares a volume and claims the given architecture. */
     void loadImage(String name, String architecture, String volume) throws IOException, InterruptedException {
+        loadConfiguredImage(name, architecture, "'Volumes': {'" + volume + "': {}}");
+    }
+
+    /** Loads an image with the given name that claims the given architecture, and has these members in its {@code config}. */
+    void loadConfiguredImage(String name, String architecture, String config) throws IOException, InterruptedException {
         String layer = run(List.of("sha256sum", directory.resolve("image.tar").toString())).substring(0, 64);
         Files.writeString(directory.resolve("config.json"), """
-                {"architecture":"%s","os":"linux","config":{"Volumes":{"%s":{}}},
-                 "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture, volume, layer));
+                {"architecture":"%s","os":"linux","config":{%s},
+                 "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture, config.replace('\'', '"'), layer));
         Files.writeString(directory.resolve("manifest.json"), """
                 [{"Config":"config.json","RepoTags":["%s"],"Layers":["image.tar"]}]""".formatted(name));
         String archive = directory.resolve("saved.tar").toString();

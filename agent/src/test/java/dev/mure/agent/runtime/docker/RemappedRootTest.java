@@ -2,10 +2,10 @@ package dev.mure.agent.runtime.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.model.Info;
 import com.google.protobuf.ByteString;
 import dev.mure.agent.files.TaskFileMounts.Entry;
-import java.util.List;
+import dev.mure.agent.json.JsonViews;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -21,8 +21,7 @@ class RemappedRootTest {
         "name=userns,   /var/lib/docker,               none",
         "name=rootless, /home/a/docker,                none"})
     void isDerivedFromTheEngineInfo(String option, String directory, String expected) {
-        Info engine = new Info().withSecurityOptions(List.of("name=seccomp,profile=default", option))
-                .withDockerRootDir(directory);
+        DaemonInfo engine = new DaemonInfo(JsonViews.of("{'SecurityOptions': ['name=seccomp,profile=default', '%s'], 'DockerRootDir': '%s'}".formatted(option, directory)));
         assertThat(RemappedRoot.of(engine).map(found -> found.uid() + ":" + found.gid()).orElse("none"))
                 .isEqualTo(expected);
     }

@@ -8,9 +8,11 @@ import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.google.gson.Gson;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
 import java.io.IOException;
@@ -29,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Client for one container engine. Typed calls use the docker-java commands; streams are read directly on the calling
+ * Client for one container engine. Changes use the docker-java commands, and queries {@link EngineQueries}. Streams are read directly on the calling
  * thread, because the library would use one thread per stream. Transport failures of every kind are mapped to one
  * exception.
  */
@@ -41,6 +43,7 @@ public final class EngineConnection implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 4_096;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(20);
+    private static final int OK = 200;
     private static final Gson GSON = new Gson();
 
     private final String address;
@@ -66,7 +69,7 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    /** An error response from the engine, with its HTTP status and message. */
+    /** An error response from the engine, with its HTTP status and message, or a response that cannot be read. */
     public static final class EngineApiException extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -82,6 +85,11 @@ public final class EngineConnection implements AutoCloseable {
 
         public int status() {
             return status;
+        }
+
+        /** True if the engine reported success. It would send the same response again. */
+        public boolean isUnreadable() {
+            return status == OK;
         }
 
         public String reason() {
@@ -204,26 +212,48 @@ public final class EngineConnection implements AutoCloseable {
         Object _ = call(operation, timeout, call.andThen(_ -> Boolean.TRUE));
     }
 
+    /** Returns the reader of the engine's objects. */
+    public EngineQueries query(Duration timeout) {
+        return new EngineQueries(this, timeout);
+    }
+
     /** Creates an object from a request that docker-java cannot express, and returns its id. Fails like {@link #call}. */
     public String create(String operation, Duration timeout, String path, Map<String, Object> body)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        return call(operation, timeout, _ -> {
-            DockerHttpClient.Request request = DockerHttpClient.Request.builder()
-                    .method(DockerHttpClient.Request.Method.POST)
-                    .path(versionedClient().pathPrefix() + path)
-                    .putHeader("Content-Type", "application/json")
-                    .bodyBytes(GSON.toJson(body).getBytes(StandardCharsets.UTF_8))
-                    .build();
-            try (DockerHttpClient.Response response = http.execute(request)) {
+        return exchange(operation, timeout, DockerHttpClient.Request.builder()
+                .method(DockerHttpClient.Request.Method.POST).putHeader("Content-Type", "application/json")
+                .bodyBytes(GSON.toJson(body).getBytes(StandardCharsets.UTF_8)), path,
+                json -> JsonView.strict(json).string("Id"));
+    }
+
+    /** Requests a JSON document. Fails like {@link #call}. */
+    public <T> T get(String operation, Duration timeout, String path, Function<JsonElement, T> reader)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return exchange(operation, timeout,
+                DockerHttpClient.Request.builder().method(DockerHttpClient.Request.Method.GET), path, reader);
+    }
+
+    /** Parses the response only once it is complete, because an engine that has answered is not unreachable. */
+    private <T> T exchange(String operation, Duration timeout, DockerHttpClient.Request.Builder request, String path,
+            Function<JsonElement, T> reader) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        String body = call(operation, timeout, _ -> {
+            try (DockerHttpClient.Response response =
+                    http.execute(request.path(versionedClient().pathPrefix() + path).build())) {
                 String text = new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8);
                 if (response.getStatusCode() >= 300) {
                     throw new DockerException(text, response.getStatusCode());
                 }
-                return JsonParser.parseString(text).getAsJsonObject().get("Id").getAsString();
+                return text;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         });
+        try {
+            return reader.apply(JsonParser.parseString(body));
+        } catch (JsonParseException e) {
+            throw new EngineApiException(OK, "the container engine's response is unreadable (" + operation + "): "
+                    + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+        }
     }
 
     /** Executes a call with a streaming response, which is read on the calling thread without a timeout. */

@@ -1,18 +1,17 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.github.dockerjava.api.command.InspectImageResponse;
-import com.github.dockerjava.api.command.RootFS;
-import com.github.dockerjava.api.model.Image;
-import com.github.dockerjava.api.model.Info;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonStreamParser;
 import dev.mure.agent.error.CodedError;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FreeSpace;
 import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.docker.engine.DaemonInfo;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.EngineImage;
 import dev.mure.agent.runtime.images.BlobDigest;
 import dev.mure.agent.runtime.images.ImageFiles;
 import dev.mure.agent.runtime.images.ImageLoader;
@@ -26,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -58,10 +56,10 @@ public final class DockerImageLoader implements ImageLoader {
     private static final int CONFLICT = 409;
 
     private final EngineConnection engine;
-    private final Function<Info, Optional<Path>> imageDirectory;
+    private final Function<DaemonInfo, Optional<Path>> imageDirectory;
 
     /** @param imageDirectory locates the engine's images; empty if they are not visible to this process */
-    public DockerImageLoader(EngineConnection engine, Function<Info, Optional<Path>> imageDirectory) {
+    public DockerImageLoader(EngineConnection engine, Function<DaemonInfo, Optional<Path>> imageDirectory) {
         this.engine = engine;
         this.imageDirectory = imageDirectory;
     }
@@ -96,7 +94,7 @@ public final class DockerImageLoader implements ImageLoader {
             throws ContainerRuntimeException, InterruptedException {
         Optional<Path> directory;
         try {
-            directory = imageDirectory.apply(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec()));
+            directory = imageDirectory.apply(engine.query(QUERY_TIMEOUT).info());
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
@@ -144,7 +142,7 @@ public final class DockerImageLoader implements ImageLoader {
     }
 
     private static Optional<String> unpackError(JsonObject message) {
-        return Optional.of(ImageJson.string(message, "stream").strip()).filter(text -> text.startsWith(UNPACK_ERROR));
+        return Optional.of(JsonView.lenient(message).string("stream").strip()).filter(text -> text.startsWith(UNPACK_ERROR));
     }
 
     /**
@@ -172,9 +170,7 @@ public final class DockerImageLoader implements ImageLoader {
     private List<String> layersOf(String digest) throws ContainerRuntimeException, InterruptedException {
         String name = nameOf(digest).reference();
         try {
-            InspectImageResponse image =
-                    engine.call("inspect image " + name, QUERY_TIMEOUT, docker -> docker.inspectImageCmd(name).exec());
-            return Optional.ofNullable(image.getRootFS()).map(RootFS::getLayers).orElse(List.of());
+            return engine.query(QUERY_TIMEOUT).image(name).layers();
         } catch (EngineApiException e) {
             log.debug("Cannot inspect image {}", name, e);
             return List.of();
@@ -184,16 +180,14 @@ public final class DockerImageLoader implements ImageLoader {
     @Override
     public Set<String> loaded() throws ContainerRuntimeException, InterruptedException {
         try {
-            List<Image> images = engine.call("list images", QUERY_TIMEOUT,
-                    docker -> docker.listImagesCmd().withReferenceFilter(REPOSITORY).exec());
-            return images.stream().flatMap(DockerImageLoader::digestsInNames).collect(Collectors.toSet());
+            return engine.query(QUERY_TIMEOUT).images(REPOSITORY).stream().flatMap(DockerImageLoader::digestsInNames).collect(Collectors.toSet());
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
 
-    private static Stream<String> digestsInNames(Image image) {
-        return Stream.of(Objects.requireNonNullElse(image.getRepoTags(), new String[0]))
+    private static Stream<String> digestsInNames(EngineImage image) {
+        return image.tags().stream()
                 .map(ImageName::parse)
                 .filter(name -> name.name().equals(REPOSITORY))
                 .map(name -> BlobDigest.fromHex(name.version()))

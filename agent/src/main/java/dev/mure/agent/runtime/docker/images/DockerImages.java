@@ -1,16 +1,16 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.github.dockerjava.api.command.InspectImageResponse;
-import com.github.dockerjava.api.model.Container;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.agent.runtime.docker.engine.EngineImage;
+import dev.mure.agent.runtime.docker.engine.ListedContainer;
 import dev.mure.agent.runtime.docker.images.PulledImages.Pulled;
 import dev.mure.node.registry.ImageName;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 
 /** Lists and removes the engine's images that this node's agent pulled. */
@@ -76,30 +76,25 @@ public final class DockerImages implements ImageStore {
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         ImageName image = pulledImage.image();
         String byDigest = image.name() + "@" + image.version();
-        Optional<InspectImageResponse> inspected = inspect(byDigest);
+        Optional<EngineImage> inspected = inspect(byDigest);
         if (inspected.isPresent()) {
             // Remove by tag only if the pull created the tag and the tag still points to this image. Any other tags
             // keep the image in the engine.
             ImageName tagged = image.withoutDigest();
             boolean byTag = pulledImage.byTag() && digests.findLocal(tagged).equals(Optional.of(image));
-            return Optional.of(new LocalImage(byTag ? tagged.reference() : byDigest, id(inspected.get())));
+            return Optional.of(new LocalImage(byTag ? tagged.reference() : byDigest, inspected.get().id()));
         }
         // In the containerd image store, an image whose tag has moved to another image can be addressed only by its
         // digest.
         return inspect(image.version())
-                .filter(untagged -> Objects.requireNonNullElse(untagged.getRepoTags(), List.of()).isEmpty())
-                .map(untagged -> new LocalImage(image.version(), id(untagged)));
+                .filter(untagged -> untagged.tags().isEmpty())
+                .map(untagged -> new LocalImage(image.version(), untagged.id()));
     }
 
-    private static String id(InspectImageResponse image) {
-        return Objects.requireNonNull(image.getId());
-    }
-
-    private Optional<InspectImageResponse> inspect(String name)
+    private Optional<EngineImage> inspect(String name)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.of(
-                    engine.call("inspect image " + name, QUERY_TIMEOUT, docker -> docker.inspectImageCmd(name).exec()));
+            return Optional.of(engine.query(QUERY_TIMEOUT).image(name));
         } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
@@ -111,10 +106,8 @@ public final class DockerImages implements ImageStore {
     /** Includes stopped containers, because `docker start` needs the image. */
     private boolean isInUse(LocalImage image)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        return engine
-                .call("list containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd().withShowAll(true).exec())
-                .stream()
-                .map(Container::getImageId)
+        return engine.query(QUERY_TIMEOUT).allContainers(Map.of()).stream()
+                .map(ListedContainer::imageId)
                 .anyMatch(image.id()::equals);
     }
 }

@@ -1,24 +1,21 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.github.dockerjava.api.command.InspectImageResponse;
-import com.github.dockerjava.api.model.Info;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
-import com.google.gson.JsonObject;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
+import dev.mure.agent.runtime.docker.engine.EngineImage;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.ImagePlatform;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Resolves image names to digests, in the local engine and in the registry. */
@@ -27,8 +24,6 @@ public final class ImageDigests {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final int NOT_FOUND = 404;
     private static final ImageFound BY_NAME = ImageFound.getDefaultInstance();
-    /** The driver status that identifies the containerd image store. */
-    private static final String CONTAINERD_STORE = "io.containerd.snapshotter.v1";
 
     /**
      * Engines with an older API version query only the first mirror that responds, and never fall back to the registry.
@@ -62,16 +57,15 @@ public final class ImageDigests {
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         return inspect(image).map(inspected -> {
             ImageName pinned = withRepoDigest(image, inspected);
-            boolean digestIsImageId = pinned.digest().equals(Optional.ofNullable(inspected.getId()));
+            boolean digestIsImageId = pinned.digest().equals(Optional.of(inspected.id()));
             return digestIsImageId && pulled.all().stream().noneMatch(candidate -> candidate.image().equals(pinned))
                     ? image
                     : pinned;
         });
     }
 
-    private static ImageName withRepoDigest(ImageName image, InspectImageResponse inspected) {
-        return Objects.requireNonNullElse(inspected.getRepoDigests(), List.<String>of())
-                .stream()
+    private static ImageName withRepoDigest(ImageName image, EngineImage inspected) {
+        return inspected.digests().stream()
                 .map(ImageName::parse)
                 .filter(image::hasSameRepository)
                 .flatMap(candidate -> candidate.digest().stream())
@@ -80,11 +74,10 @@ public final class ImageDigests {
                 .orElse(image);
     }
 
-    private Optional<InspectImageResponse> inspect(ImageName image)
+    private Optional<EngineImage> inspect(ImageName image)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.of(engine.call("inspect image " + image.reference(), QUERY_TIMEOUT,
-                    docker -> docker.inspectImageCmd(image.reference()).exec()));
+            return Optional.of(engine.query(QUERY_TIMEOUT).image(image.reference()));
         } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
@@ -160,15 +153,10 @@ public final class ImageDigests {
             return access.isDockerHub()
                     && engine.call("version", QUERY_TIMEOUT, _ -> engine.version())
                             .filter(version -> version.isAtLeast(MIRROR_FALLBACK_VERSION)).isEmpty()
-                    && engine.call("info", QUERY_TIMEOUT, docker -> hasMirrors(docker.infoCmd().exec()));
+                    && engine.query(QUERY_TIMEOUT).info().hasMirrors();
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
-    }
-
-    private static boolean hasMirrors(Info info) {
-        return info.getRegistryConfig() != null
-                && info.getRegistryConfig().getMirrors() instanceof Collection<?> mirrors && !mirrors.isEmpty();
     }
 
     /**
@@ -181,7 +169,7 @@ public final class ImageDigests {
         if (localImage.digest().isEmpty()) {
             return Optional.of(BY_NAME);
         }
-        if (!engine.call("info", QUERY_TIMEOUT, docker -> usesContainerdStore(docker.infoCmd().exec()))) {
+        if (!engine.query(QUERY_TIMEOUT).info().usesContainerdStore()) {
             return Optional.empty();
         }
         try {
@@ -241,11 +229,6 @@ public final class ImageDigests {
         }
     }
 
-    public static boolean usesContainerdStore(Info info) {
-        return Objects.requireNonNullElse(info.getDriverStatuses(), List.<List<String>>of()).stream()
-                .anyMatch(pair -> pair.contains(CONTAINERD_STORE));
-    }
-
     private String queryRegistry(RegistryAccess access, ImageName image, Duration timeout)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         record Result(Optional<String> digest, Optional<EngineApiException> error) {}
@@ -255,7 +238,7 @@ public final class ImageDigests {
                         "/distribution/" + image.name() + (image.digest().isPresent() ? "@" : ":") + image.version()
                                 + "/json",
                         access.headers(),
-                        response -> digest(image, ImageJson.parse(response.getBody().readAllBytes())))),
+                        response -> digest(image, JsonView.parse(response.getBody().readAllBytes())))),
                         Optional.empty());
             } catch (EngineApiException e) {
                 return new Result(Optional.empty(), Optional.of(e));
@@ -267,12 +250,12 @@ public final class ImageDigests {
         return result.digest().orElseThrow();
     }
 
-    private String digest(ImageName image, JsonObject result) throws IOException {
-        String digest = ImageJson.string(ImageJson.object(result, "Descriptor"), "digest");
+    private String digest(ImageName image, JsonView result) throws IOException {
+        String digest = result.object("Descriptor").string("digest");
         if (digest.isEmpty()) {
             throw new IOException("the engine returned no digest");
         }
-        platforms.put(image.pinnedTo(digest), ImageJson.platforms(ImageJson.objects(result, "Platforms")));
+        platforms.put(image.pinnedTo(digest), ImageJson.platforms(result.objects("Platforms").stream()));
         return digest;
     }
 }

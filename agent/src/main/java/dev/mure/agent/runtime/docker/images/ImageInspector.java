@@ -1,7 +1,6 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
-import com.google.gson.JsonObject;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
@@ -94,17 +93,17 @@ public final class ImageInspector {
     /** Describes the image that a container was created from. */
     public Optional<ImageDetails> describeImageOf(String id, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        Optional<JsonObject> container = get("/containers/" + id + "/json", timeout);
+        Optional<JsonView> container = get("/containers/" + id + "/json", timeout);
         return container.isEmpty()
                 ? Optional.empty()
-                : inspectLocal(ImageJson.string(container.get(), "Image"), timeout);
+                : inspectLocal(container.get().string("Image"), timeout);
     }
 
     private Optional<ImageDetails> inspectLocal(String image, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         // The containerd store may report an empty configuration for an image that shares a layer (moby#51629).
         return get("/images/" + image + "/json", timeout)
-                .filter(inspection -> !ImageJson.string(inspection, "Os").isEmpty())
+                .filter(inspection -> !inspection.string("Os").isEmpty())
                 .map(ImageJson::details);
     }
 
@@ -122,10 +121,10 @@ public final class ImageInspector {
     private Optional<ImageDetails> fetchFromAnyEndpoint(RegistryAccess access, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
-        Optional<JsonObject> info = get("/info", timeout);
+        Optional<JsonView> info = get("/info", timeout);
         String reason = "the engine reaches the registry through a proxy";
         try {
-            for (Endpoint endpoint : RegistryEndpoints.of(image.registry(), info.orElseGet(JsonObject::new))) {
+            for (Endpoint endpoint : RegistryEndpoints.of(image.registry(), info.orElse(JsonView.EMPTY))) {
                 try {
                     return Optional.of(new RegistryClient(endpoint.url(), image,
                             access.login().filter(_ -> endpoint.sendLogin()),
@@ -161,15 +160,12 @@ public final class ImageInspector {
         return SystemTrust.contextTrusting(roots).getSocketFactory();
     }
 
-    private Optional<JsonObject> get(String path, Duration timeout)
+    private Optional<JsonView> get(String path, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return TimedCall.run("GET " + path, timeout, () -> {
-            try {
-                return Optional.of(engine.stream("GET " + path, Method.GET, path,
-                        response -> ImageJson.parse(response.getBody().readAllBytes())));
-            } catch (EngineApiException e) {
-                return Optional.empty();
-            }
-        });
+        try {
+            return Optional.of(engine.get("GET " + path, timeout, path, JsonView::lenient));
+        } catch (EngineApiException e) {
+            return Optional.empty();
+        }
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.images.BlobDigest;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
@@ -65,35 +65,35 @@ final class RegistryClient {
      * host's platform, or else of the first image.
      */
     ImageDetails fetchDetails() throws IOException {
-        JsonObject manifest = fetch("manifests", image.digest().orElseThrow());
-        List<JsonObject> entries = ImageJson.objects(manifest, "manifests")
-                .filter(entry -> !ImageJson.string(platform(entry), "architecture").equals("unknown"))
+        JsonView manifest = fetch("manifests", image.digest().orElseThrow());
+        List<JsonView> entries = manifest.objects("manifests").stream()
+                .filter(entry -> !platform(entry).string("architecture").equals("unknown"))
                 .toList();
         if (entries.isEmpty()) {
             return fetchConfig(manifest);
         }
         String hostArchitecture = Architecture.normalize(Platform.architecture());
-        JsonObject selected = entries.stream()
-                .filter(entry -> ImageJson.string(platform(entry), "architecture").equals(hostArchitecture)
-                        && ImageJson.string(platform(entry), "os").equals(Platform.os()))
+        JsonView selected = entries.stream()
+                .filter(entry -> platform(entry).string("architecture").equals(hostArchitecture)
+                        && platform(entry).string("os").equals(Platform.os()))
                 .findFirst()
                 .orElse(entries.getFirst());
         List<ImagePlatform> platforms = ImageJson.platforms(entries.stream().map(RegistryClient::platform));
-        return fetchConfig(fetch("manifests", ImageJson.string(selected, "digest"))).toBuilder()
+        return fetchConfig(fetch("manifests", selected.string("digest"))).toBuilder()
                 .clearPlatforms()
                 .addAllPlatforms(platforms)
                 .build();
     }
 
-    private static JsonObject platform(JsonObject entry) {
-        return ImageJson.object(entry, "platform");
+    private static JsonView platform(JsonView entry) {
+        return entry.object("platform");
     }
 
-    private ImageDetails fetchConfig(JsonObject manifest) throws IOException {
-        return ImageJson.details(fetch("blobs", ImageJson.string(ImageJson.object(manifest, "config"), "digest")));
+    private ImageDetails fetchConfig(JsonView manifest) throws IOException {
+        return ImageJson.details(fetch("blobs", manifest.object("config").string("digest")));
     }
 
-    private JsonObject fetch(String kind, String digest) throws IOException {
+    private JsonView fetch(String kind, String digest) throws IOException {
         if (!digest.matches("sha256:[0-9a-f]{64}")) {
             throw new IOException("a manifest has no SHA-256 digest for its parts");
         }
@@ -114,7 +114,7 @@ final class RegistryClient {
         if (!digest.equals(BlobDigest.of(body))) {
             throw new IOException("the content of " + digest + " does not match its digest");
         }
-        return ImageJson.parse(body);
+        return JsonView.parse(body);
     }
 
     private String authorize(String challenge) throws IOException {
@@ -130,12 +130,12 @@ final class RegistryClient {
         String query = "service=" + urlEncode(parameter(challenge, "service")) + "&scope="
                 + urlEncode("repository:" + image.path() + ":pull");
         String refreshToken = login.map(StoredLogin::identityToken).orElse("");
-        JsonObject tokenResponse = ImageJson.parse(bodyOf(refreshToken.isEmpty()
+        JsonView tokenResponse = JsonView.parse(bodyOf(refreshToken.isEmpty()
                 ? send(URI.create(realm + (realm.contains("?") ? '&' : '?') + query), basic, "")
                 : send(URI.create(realm), "",
                         query + "&grant_type=refresh_token&client_id=mure&refresh_token=" + urlEncode(refreshToken))));
-        String token = ImageJson.string(tokenResponse, "token");
-        return "Bearer " + (token.isEmpty() ? ImageJson.string(tokenResponse, "access_token") : token);
+        String token = tokenResponse.string("token");
+        return "Bearer " + (token.isEmpty() ? tokenResponse.string("access_token") : token);
     }
 
     /** @param form the body of a POST; empty for a GET */

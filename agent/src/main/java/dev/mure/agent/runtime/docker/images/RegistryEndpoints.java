@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.docker.images;
 
-import com.google.gson.JsonObject;
+import dev.mure.agent.json.JsonView;
 import dev.mure.node.registry.RegistryName;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -27,11 +27,11 @@ final class RegistryEndpoints {
      *
      * @param info the engine's response to {@code GET /info}
      */
-    static List<Endpoint> of(String registry, JsonObject info) throws UnknownHostException {
-        JsonObject config = ImageJson.object(info, "RegistryConfig");
-        boolean proxied = !ImageJson.string(info, "HttpsProxy").isEmpty();
+    static List<Endpoint> of(String registry, JsonView info) throws UnknownHostException {
+        JsonView config = info.object("RegistryConfig");
+        boolean proxied = !info.string("HttpsProxy").isEmpty();
         if (registry.equals(RegistryName.HUB)) {
-            List<String> mirrors = ImageJson.strings(config, "Mirrors");
+            List<String> mirrors = config.strings("Mirrors");
             if (proxied) {
                 return List.of();
             }
@@ -47,9 +47,9 @@ final class RegistryEndpoints {
         return proxied ? List.of() : List.of(secure);
     }
 
-    private static boolean isInsecure(URI url, String registry, JsonObject config) throws UnknownHostException {
+    private static boolean isInsecure(URI url, String registry, JsonView config) throws UnknownHostException {
         String secure =
-                ImageJson.string(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
+                config.object("IndexConfigs").object(registry).string("Secure");
         if (!secure.isEmpty()) {
             return secure.equals("false");
         }
@@ -57,7 +57,7 @@ final class RegistryEndpoints {
             throw new UnknownHostException(registry);
         }
         InetAddress address = InetAddress.getByName(url.getHost());
-        return ImageJson.strings(config, "InsecureRegistryCIDRs").stream().anyMatch(cidr -> contains(cidr, address));
+        return config.strings("InsecureRegistryCIDRs").stream().anyMatch(cidr -> contains(cidr, address));
     }
 
     private static boolean contains(String cidr, InetAddress address) {

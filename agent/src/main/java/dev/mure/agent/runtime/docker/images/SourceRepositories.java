@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker.images;
 
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
-import com.google.gson.JsonObject;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
@@ -57,7 +57,7 @@ final class SourceRepositories {
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
             return engine.getWithVersion("inspect image " + id, IDENTITY_VERSION, "/images/" + id + "/json",
-                    response -> parseIdentity(ImageJson.parse(response.getBody().readAllBytes())));
+                    response -> parseIdentity(JsonView.parse(response.getBody().readAllBytes())));
         } catch (EngineApiException e) {
             if (e.status() != BAD_REQUEST) {
                 throw e;
@@ -67,29 +67,29 @@ final class SourceRepositories {
                 response -> parseIndex(readIndex(response.getBody())));
     }
 
-    private static List<String> parseIdentity(JsonObject inspection) {
-        return ImageJson.objects(ImageJson.object(inspection, "Identity"), "Pull")
-                .map(pull -> ImageJson.string(pull, "Repository"))
+    private static List<String> parseIdentity(JsonView inspection) {
+        return inspection.object("Identity").objects("Pull").stream()
+                .map(pull -> pull.string("Repository"))
                 .toList();
     }
 
-    private static JsonObject readIndex(InputStream export) throws IOException {
+    private static JsonView readIndex(InputStream export) throws IOException {
         TarArchiveInputStream archive = new TarArchiveInputStream(export);
         for (TarArchiveEntry entry = archive.getNextEntry(); entry != null; entry = archive.getNextEntry()) {
             if (entry.getName().equals("index.json")) {
-                return ImageJson.parse(archive.readAllBytes());
+                return JsonView.parse(archive.readAllBytes());
             }
         }
         throw new IOException("the export has no index.json");
     }
 
-    private static List<String> parseIndex(JsonObject index) {
+    private static List<String> parseIndex(JsonView index) {
         List<String> repositories = new ArrayList<>();
-        for (JsonObject manifest : ImageJson.objects(index, "manifests").toList()) {
-            JsonObject annotations = ImageJson.object(manifest, "annotations");
-            for (String key : annotations.keySet()) {
+        for (JsonView manifest : index.objects("manifests")) {
+            JsonView annotations = manifest.object("annotations");
+            for (String key : annotations.names()) {
                 if (key.startsWith(SOURCE_ANNOTATION)) {
-                    for (String path : ImageJson.string(annotations, key).split(",")) {
+                    for (String path : annotations.string(key).split(",")) {
                         repositories.add(key.substring(SOURCE_ANNOTATION.length()) + '/' + path);
                     }
                 }

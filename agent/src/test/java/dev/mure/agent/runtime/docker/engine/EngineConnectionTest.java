@@ -64,7 +64,7 @@ class EngineConnectionTest {
     }
 
     private void callAndStream() throws Exception {
-        String _ = connection.call("version", TIMEOUT, docker -> docker.versionCmd().exec().getVersion());
+        var _ = connection.query(TIMEOUT).version();
         int _ = connection.stream("events", Method.GET, "/events", response -> response.getStatusCode());
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.mure.agent.json.JsonView;
 import dev.mure.agent.runtime.docker.images.RegistryEndpoints.Endpoint;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
@@ -86,7 +87,7 @@ class RegistryClientTest {
     void readsWhetherTheImageHasAHealthCheck(String check, boolean expected) throws Exception {
         byte[] config = ("{\"config\":{\"Healthcheck\":" + check + "}}").getBytes(StandardCharsets.UTF_8);
 
-        assertThat(ImageJson.details(ImageJson.parse(config)).getHealthCheck()).isEqualTo(expected);
+        assertThat(ImageJson.details(JsonView.parse(config)).getHealthCheck()).isEqualTo(expected);
     }
 
     @Test
@@ -122,7 +123,7 @@ class RegistryClientTest {
     }
 
     private static List<Endpoint> endpoints(String registry, String info) throws IOException {
-        return RegistryEndpoints.of(registry, ImageJson.parse(('{' + info + '}').getBytes(UTF_8)));
+        return RegistryEndpoints.of(registry, JsonView.parse(('{' + info + '}').getBytes(UTF_8)));
     }
 
     private ImageDetails fetchDetails(StoredLogin login) throws Exception {

@@ -197,7 +197,8 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private Optional<Sandbox> sandboxWithoutAgentDns(ListedContainer container, Map<String, ListedNetwork> bridges)
             throws ContainerRuntimeException, InterruptedException {
         List<NetworkEndpoint> overlays = container.endpoints().stream()
-                .filter(endpoint -> bridges.containsKey(endpoint.networkId()) && !endpoint.address().isEmpty()).toList();
+                .filter(endpoint -> bridges.containsKey(endpoint.networkId()) && !endpoint.address().isEmpty())
+                .toList();
         if (overlays.isEmpty()) {
             return Optional.empty();
         }

@@ -102,7 +102,8 @@ public final class DockerNetworks implements AutoCloseable {
     public List<NetworkInfo> list() throws ContainerRuntimeException, InterruptedException {
         try {
             boolean blocksByDefault = blocksRemoteTraffic(version());
-            return engine.query(QUERY_TIMEOUT).networks(Map.of()).stream().map(network -> toNetworkInfo(network, blocksByDefault)).toList();
+            return engine.query(QUERY_TIMEOUT).networks(Map.of()).stream()
+                    .map(network -> toNetworkInfo(network, blocksByDefault)).toList();
         } catch (EngineApiException e) {
             throw failure("networks can't be listed", e);
         }
@@ -112,8 +113,9 @@ public final class DockerNetworks implements AutoCloseable {
     public boolean hasPlainContainers(List<String> networkNames)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return !networkNames.isEmpty() && engine.query(QUERY_TIMEOUT).allContainers(Map.of("network", networkNames)).stream()
-                    .anyMatch(container -> !container.labels().containsKey(ContainerLabels.TASK));
+            return !networkNames.isEmpty()
+                    && engine.query(QUERY_TIMEOUT).allContainers(Map.of("network", networkNames)).stream()
+                            .anyMatch(container -> !container.labels().containsKey(ContainerLabels.TASK));
         } catch (EngineApiException e) {
             throw failure("containers can't be listed", e);
         }
@@ -139,7 +141,8 @@ public final class DockerNetworks implements AutoCloseable {
 
     private Optional<Long> processOf(ListedContainer container) throws ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.of(engine.query(QUERY_TIMEOUT).container(container.id()).state().pid()).filter(pid -> pid > 0);
+            return Optional.of(engine.query(QUERY_TIMEOUT).container(container.id()).state().pid())
+                    .filter(pid -> pid > 0);
         } catch (EngineApiException e) {
             return Optional.empty(); // It was removed.
         }

@@ -100,14 +100,16 @@ final class DockerVolumeHost implements VolumeHost {
     private EngineVolume toVolume(InspectedVolume volume) {
         boolean plain = address.startsWith("unix:") && volume.driver().equals("local") && volume.options().isEmpty();
         return new EngineVolume(volume.name(),
-                Optional.of(volume.mountPoint()).filter(path -> plain && !path.isEmpty()).map(Path::of), volume.labels());
+                Optional.of(volume.mountPoint()).filter(path -> plain && !path.isEmpty()).map(Path::of),
+                volume.labels());
     }
 
     @Override
     public EngineVolume create(String name, Map<String, String> labels)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            String _ = engine.create("create volume " + name, REQUEST_TIMEOUT, "/volumes/create", Map.of("Name", name, "Labels", labels));
+            String _ = engine.create("create volume " + name, REQUEST_TIMEOUT, "/volumes/create",
+                    Map.of("Name", name, "Labels", labels));
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }

@@ -56,7 +56,8 @@ final class EngineCapabilities {
     static DeviceInventory.Builder devices(DaemonInfo info) {
         return DeviceInventory.newBuilder()
                 .addAllRuntimes(info.json().object("Runtimes").names().stream().sorted().toList())
-                .addAllDevices(info.json().objects("DiscoveredDevices").stream().map(device -> device.string("ID")).sorted().toList());
+                .addAllDevices(info.json().objects("DiscoveredDevices").stream().map(device -> device.string("ID"))
+                        .sorted().toList());
     }
 
     private static List<String> addIf(boolean condition, String field, List<String> fields) {

@@ -162,7 +162,8 @@ final class EngineContainers {
     /** Returns the containers of other nodes of the cluster. */
     List<NeighbourContainer> listNeighbours(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.query(QUERY_TIMEOUT).containersWith(Map.of(ContainerLabels.CLUSTER, scope.clusterId())).stream()
+            return engine.query(QUERY_TIMEOUT).containersWith(Map.of(ContainerLabels.CLUSTER, scope.clusterId()))
+                    .stream()
                     .map(EngineContainers::neighbour)
                     .filter(container -> !container.nodeId().equals(scope.nodeId()))
                     .toList();

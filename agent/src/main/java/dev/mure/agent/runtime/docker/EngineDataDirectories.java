@@ -43,7 +43,8 @@ final class EngineDataDirectories {
     }
 
     private static Path containerdRoot(DaemonInfo info) {
-        Path config = info.containerdSocket().map(socket -> socket.resolveSibling(MANAGED_CONFIG_NAME)).orElse(SYSTEM_CONFIG);
+        Path config =
+                info.containerdSocket().map(socket -> socket.resolveSibling(MANAGED_CONFIG_NAME)).orElse(SYSTEM_CONFIG);
         try {
             Matcher root = ROOT_SETTING.matcher(Files.readString(Files.exists(config) ? config : SYSTEM_CONFIG));
             return root.find() ? Path.of(root.group(1)) : DEFAULT_ROOT;

@@ -36,9 +36,10 @@ record EngineInstance(Instant startedAt) {
     static boolean hasRestartedSince(Instant exitTime, EngineConnection engine, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            Optional<EngineInstance> ofNetwork = engine.query(timeout).networks(Map.of("name", List.of(DEFAULT_NETWORK))).stream()
-                    .filter(network -> DEFAULT_NETWORK.equals(network.name())).findFirst()
-                    .flatMap(ListedNetwork::createdAt).map(EngineInstance::new);
+            Optional<EngineInstance> ofNetwork =
+                    engine.query(timeout).networks(Map.of("name", List.of(DEFAULT_NETWORK))).stream()
+                            .filter(network -> DEFAULT_NETWORK.equals(network.name())).findFirst()
+                            .flatMap(ListedNetwork::createdAt).map(EngineInstance::new);
             boolean restarted = ofNetwork.or(() -> engine.socket().flatMap(EngineInstance::ofSocket))
                     .filter(instance -> instance.startedAfter(exitTime, Instant.now())).isPresent();
             // A socket is also new after a restart that the containers survived.

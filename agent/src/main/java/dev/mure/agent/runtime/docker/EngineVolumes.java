@@ -105,7 +105,8 @@ record EngineVolumes(EngineConnection engine) {
         try {
             List<String> labels = EngineQueries.labelFilter(Map.of(ContainerLabels.SERVICE_ID, request.serviceId(),
                     ContainerLabels.REVISION, Long.toString(request.revision())));
-            return !engine.query(REQUEST_TIMEOUT).allContainers(Map.of("volume", List.of(volume), "label", labels)).isEmpty();
+            return !engine.query(REQUEST_TIMEOUT).allContainers(Map.of("volume", List.of(volume), "label", labels))
+                    .isEmpty();
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }

@@ -28,7 +28,8 @@ record HealthCheckExec(EngineConnection engine, ContainerRef container) {
     Optional<FailedCheck> run(List<String> commandLine, Duration timeout)
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         Deadline deadline = Deadline.after(timeout);
-        String id = engine.create("exec " + container.id(), REQUEST_TIMEOUT, "/containers/" + container.id() + "/exec", Map.of("Cmd", commandLine));
+        String id = engine.create("exec " + container.id(), REQUEST_TIMEOUT, "/containers/" + container.id() + "/exec",
+                Map.of("Cmd", commandLine));
         Optional<String> startError = start(id);
         if (startError.isPresent()) {
             return startError.map(FailedCheck::incomplete);

@@ -122,7 +122,8 @@ final class HealthWatcher {
     /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */
     private Instant requireContainerd(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
-            var _ = engine.get("list processes of " + container.id(), REQUEST_TIMEOUT, "/containers/" + container.id() + "/top", json -> json);
+            var _ = engine.get("list processes of " + container.id(), REQUEST_TIMEOUT,
+                    "/containers/" + container.id() + "/top", json -> json);
         } catch (EngineApiException e) {
             // A proxy in front of the engine may forbid this call.
             if (e.status() >= SERVER_ERROR && !e.reason().startsWith(PS_ERROR_PREFIX)) {

@@ -43,7 +43,8 @@ record PortReadinessProbe(Path proc, ImageLookup images) {
         InspectedContainer.State state = response.state();
         return state.status().equals("running") && state.health().isEmpty()
                 && state.startedAt().plus(TIMEOUT).isAfter(now)
-                && !response.endpoints().stream().map(NetworkEndpoint::networkName).allMatch(BUILT_IN_NETWORKS::contains)
+                && !response.endpoints().stream().map(NetworkEndpoint::networkName)
+                        .allMatch(BUILT_IN_NETWORKS::contains)
                 && response.config().exposesTcpPort() && !isListening(state.pid()) && imageMayExposePort(response);
     }
 

@@ -49,7 +49,8 @@ record TakenOverVolumes(EngineConnection engine) {
         if (takeover.getPathsCount() == 0) {
             return request;
         }
-        List<ListedContainer> earlier = engine.query(QUERY_TIMEOUT).containersWith(ContainerLabels.forTask(scope, takeover.getTaskId()));
+        List<ListedContainer> earlier =
+                engine.query(QUERY_TIMEOUT).containersWith(ContainerLabels.forTask(scope, takeover.getTaskId()));
         if (earlier.isEmpty()) {
             return request;
         }

@@ -180,7 +180,8 @@ class ContainerFilesTest {
         assertThat(SecretEnvLauncher.command(spec.addCommand("other").build(), image)).containsExactly("other", "one");
         assertThat(SecretEnvLauncher.command(spec.clearArgs().build(), image)).containsExactly("other");
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> SecretEnvLauncher.command(ContainerSpec.getDefaultInstance(), ProcessConfig.of(JsonView.EMPTY)))
+                .isThrownBy(() -> SecretEnvLauncher.command(ContainerSpec.getDefaultInstance(),
+                        ProcessConfig.of(JsonView.EMPTY)))
                 .withMessage("No command specified");
     }
 

@@ -201,7 +201,7 @@ class EarlyChecksOnEngineTest {
             String id = docker("run", "-d", "--network", network, IMAGE, "sleep", "1000").lines().toList().getLast();
             try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
                 ContainerInspection inspection = ContainerInspection.of(
-                        engine.call("inspect", Duration.ofMinutes(1), client -> client.inspectContainerCmd(id).exec()),
+                        engine.query(Duration.ofMinutes(1)).container(id),
                         false, false);
 
                 assertThat(new EarlyChecker(engine, new ContainerRef("task", id)).appliesTo(inspection))

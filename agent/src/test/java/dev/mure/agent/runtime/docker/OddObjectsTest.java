@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.collect.Maps;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -64,7 +63,8 @@ class OddObjectsTest extends RuntimeTestBase {
     static void startEngine() throws Exception {
         engine = PrivateEngine.startOrSkip();
         proxy = new AlteringProxy(engine.address());
-        engine.loadConfiguredImage(RANGE_IMAGE, Platform.architecture(), "'ExposedPorts': {'8000-8010/tcp': {}}, 'Volumes': {'/data': {}}");
+        engine.loadConfiguredImage(RANGE_IMAGE, Platform.architecture(),
+                "'ExposedPorts': {'8000-8010/tcp': {}}, 'Volumes': {'/data': {}}");
     }
 
     @AfterAll
@@ -104,7 +104,8 @@ class OddObjectsTest extends RuntimeTestBase {
     @ValueSource(strings = {"[[{}], null]", "'8000-8010'", "-1e400", "{'a': {'b': []}}", "null", "true"})
     void fieldsThatAreNotNeededMayHaveAnyForm(String value) throws Exception {
         String task = start("/bin/sleep 100").id();
-        String plain = engine.docker("create", "--volumes-from", task + ":z", PrivateEngine.IMAGE_WITH_HEALTH_CHECK, "sh").strip();
+        String plain = engine
+                .docker("create", "--volumes-from", task + ":z", PrivateEngine.IMAGE_WITH_HEALTH_CHECK, "sh").strip();
         try (EngineConnection connection = new EngineConnection(proxy.address())) {
             EngineQueries query = connection.query(QUERY_TIMEOUT);
             String volume = query.volumes().getFirst().name();
@@ -128,7 +129,8 @@ class OddObjectsTest extends RuntimeTestBase {
             array.forEach(element -> distort(element, value));
         } else if (json instanceof JsonObject object) {
             for (Map.Entry<String, JsonElement> field : object.entrySet()) {
-                boolean isMap = MAPS.contains(field.getKey()) || (field.getKey().equals("Config") && object.has("Type"));
+                boolean isMap =
+                        MAPS.contains(field.getKey()) || (field.getKey().equals("Config") && object.has("Type"));
                 if (isMap && field.getValue() instanceof JsonObject map) {
                     map.asMap().values().forEach(member -> distort(member, value));
                 } else if (isMap || NEEDED.contains(field.getKey())) {
@@ -154,12 +156,13 @@ class OddObjectsTest extends RuntimeTestBase {
             return status;
         });
 
-        Map<ContainerRef, ExistingContainer> listed = Maps.uniqueIndex(runtime.listContainers(scope), ExistingContainer::container);
-        assertThat(listed.get(sound).state()).isInstanceOf(ContainerState.Running.class);
-        assertThat(listed.get(sound).health()).isInstanceOf(ContainerHealth.None.class);
-        assertThat(listed.get(broken).state().toString()).startsWith(state);
+        List<ExistingContainer> listed = runtime.listContainers(scope);
+        assertThat(entryOf(listed, sound).state()).isInstanceOf(ContainerState.Running.class);
+        assertThat(entryOf(listed, sound).health()).isInstanceOf(ContainerHealth.None.class);
+        assertThat(entryOf(listed, broken).state().toString()).startsWith(state);
         if (status == 200) {
-            assertThat(listed.get(broken).health()).asString().contains("Unhealthy", "State.Pid has an unexpected form");
+            assertThat(entryOf(listed, broken).health()).asString().contains("Unhealthy",
+                    "State.Pid has an unexpected form");
             assertThat(runtime.stopSignal(broken)).isPresent();
         } else {
             assertThatExceptionOfType(ContainerRuntimeException.class).as("it may be described later")
@@ -171,6 +174,10 @@ class OddObjectsTest extends RuntimeTestBase {
         await().atMost(TIMEOUT).ignoreExceptions().until(() -> stateOf(broken) instanceof ContainerState.Lost);
         runtime.remove(broken);
         assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container).containsExactly(sound);
+    }
+
+    private static ExistingContainer entryOf(List<ExistingContainer> listed, ContainerRef container) {
+        return listed.stream().filter(found -> found.container().equals(container)).findFirst().orElseThrow();
     }
 
     @Test
@@ -190,7 +197,8 @@ class OddObjectsTest extends RuntimeTestBase {
             });
 
             assertThat(countAll.call()).isEqualTo(expected).doesNotContain(0);
-            assertThat(List.<ThrowingCallable>of(() -> query.container(task), () -> query.image(RANGE_IMAGE), () -> query.volume(volume)))
+            assertThat(List.<ThrowingCallable>of(() -> query.container(task), () -> query.image(RANGE_IMAGE),
+                    () -> query.volume(volume)))
                     .allSatisfy(inspection -> assertThatExceptionOfType(EngineConnection.EngineApiException.class)
                             .isThrownBy(inspection).matches(EngineConnection.EngineApiException::isUnreadable));
             assertThat(connection.unreachableCount()).isZero();

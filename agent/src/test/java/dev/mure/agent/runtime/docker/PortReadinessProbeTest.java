@@ -79,7 +79,8 @@ class PortReadinessProbeTest {
     }
 
     private boolean isAwaited(InspectedContainer container, Instant now) throws Exception {
-        return new PortReadinessProbe(proc, _ -> Optional.of(ProcessConfig.of(JsonView.EMPTY))).isAwaitingListen(container, now);
+        return new PortReadinessProbe(proc, _ -> Optional.of(ProcessConfig.of(JsonView.EMPTY)))
+                .isAwaitingListen(container, now);
     }
 
     private void writeSocketTables(String tcp, String tcp6) throws Exception {

@@ -180,7 +180,8 @@ public final class PrivateEngine {
         String layer = run(List.of("sha256sum", directory.resolve("image.tar").toString())).substring(0, 64);
         Files.writeString(directory.resolve("config.json"), """
                 {"architecture":"%s","os":"linux","config":{%s},
-                 "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture, config.replace('\'', '"'), layer));
+                 "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture,
+                config.replace('\'', '"'), layer));
         Files.writeString(directory.resolve("manifest.json"), """
                 [{"Config":"config.json","RepoTags":["%s"],"Layers":["image.tar"]}]""".formatted(name));
         String archive = directory.resolve("saved.tar").toString();

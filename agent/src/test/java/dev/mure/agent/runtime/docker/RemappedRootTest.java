@@ -21,7 +21,9 @@ class RemappedRootTest {
         "name=userns,   /var/lib/docker,               none",
         "name=rootless, /home/a/docker,                none"})
     void isDerivedFromTheEngineInfo(String option, String directory, String expected) {
-        DaemonInfo engine = new DaemonInfo(JsonViews.of("{'SecurityOptions': ['name=seccomp,profile=default', '%s'], 'DockerRootDir': '%s'}".formatted(option, directory)));
+        DaemonInfo engine = new DaemonInfo(
+                JsonViews.of("{'SecurityOptions': ['name=seccomp,profile=default', '%s'], 'DockerRootDir': '%s'}"
+                        .formatted(option, directory)));
         assertThat(RemappedRoot.of(engine).map(found -> found.uid() + ":" + found.gid()).orElse("none"))
                 .isEqualTo(expected);
     }

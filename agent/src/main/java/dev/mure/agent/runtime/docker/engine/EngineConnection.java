@@ -235,7 +235,8 @@ public final class EngineConnection implements AutoCloseable {
 
     /** Parses the response only once it is complete, because an engine that has answered is not unreachable. */
     private <T> T exchange(String operation, Duration timeout, DockerHttpClient.Request.Builder request, String path,
-            Function<JsonElement, T> reader) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+            Function<JsonElement, T> reader)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         String body = call(operation, timeout, _ -> {
             try (DockerHttpClient.Response response =
                     http.execute(request.path(versionedClient().pathPrefix() + path).build())) {

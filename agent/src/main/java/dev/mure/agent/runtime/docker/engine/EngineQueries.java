@@ -86,7 +86,7 @@ public record EngineQueries(EngineConnection engine, Duration timeout) {
                 json -> JsonView.lenient(json).objects("Volumes").stream().map(InspectedVolume::of).toList());
     }
 
-    /** Returns the values of the filter {@code label} that demand all the labels. */
+    /** Returns the values of a filter that demand all the labels. */
     public static List<String> labelFilter(Map<String, String> labels) {
         return labels.entrySet().stream().map(label -> label.getKey() + '=' + label.getValue()).toList();
     }

@@ -142,7 +142,8 @@ public final class DockerImageLoader implements ImageLoader {
     }
 
     private static Optional<String> unpackError(JsonObject message) {
-        return Optional.of(JsonView.lenient(message).string("stream").strip()).filter(text -> text.startsWith(UNPACK_ERROR));
+        return Optional.of(JsonView.lenient(message).string("stream").strip())
+                .filter(text -> text.startsWith(UNPACK_ERROR));
     }
 
     /**
@@ -180,7 +181,8 @@ public final class DockerImageLoader implements ImageLoader {
     @Override
     public Set<String> loaded() throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.query(QUERY_TIMEOUT).images(REPOSITORY).stream().flatMap(DockerImageLoader::digestsInNames).collect(Collectors.toSet());
+            return engine.query(QUERY_TIMEOUT).images(REPOSITORY).stream().flatMap(DockerImageLoader::digestsInNames)
+                    .collect(Collectors.toSet());
         } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }

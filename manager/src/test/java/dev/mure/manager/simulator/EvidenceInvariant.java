@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -43,7 +44,12 @@ final class EvidenceInvariant {
         Service service = after.service(serviceId).orElse(Service.getDefaultInstance());
         Rollout previous = before.rollout(serviceId).orElse(Rollout.getDefaultInstance());
         Rollout rollout = after.rollout(serviceId).orElse(Rollout.getDefaultInstance());
-        return !isJudged(service, rollout) || rollout.getToRevision() != previous.getToRevision()
+        boolean changesSettings = before.service(serviceId)
+                .filter(old -> !old.getUpdate().equals(service.getUpdate())
+                        || !old.getEndpoint().equals(service.getEndpoint()))
+                .isPresent();
+        return !isJudged(service, rollout) || (previous.hasCompletedAt() && changesSettings)
+                || rollout.getToRevision() != previous.getToRevision()
                 || rollout.getPromoted()
                 || (ObservedRollouts.isJudgedBad(previous) && !ObservedRollouts.isJudgedBad(rollout));
     }
@@ -51,7 +57,10 @@ final class EvidenceInvariant {
     /** Old tasks that fail more than the revision which gives the baseline are taken for a shared outage. */
     private static boolean oldTasksWork(ClusterState state, Rollout update) {
         double baseline = SimulatedShares.errorRate(update.getServiceId(), update.getFromRevision());
-        return baseline < 1 && state.tasksOfService(update.getServiceId()).stream()
+        // A baseline without requests is 0.
+        boolean isMeasured = baseline == 0 || state.tasksOfService(update.getServiceId()).stream()
+                .anyMatch(task -> ObservedTasks.isAvailable(state, task));
+        return baseline < 1 && isMeasured && state.tasksOfService(update.getServiceId()).stream()
                 .filter(task -> task.getRevision() != update.getToRevision() && TaskStates.isLive(task))
                 .allMatch(task -> SimulatedShares.errorRate(task.getServiceId(), task.getRevision()) <= baseline);
     }
@@ -67,8 +76,12 @@ final class EvidenceInvariant {
             if (state.tasksOfService(serviceId).stream()
                     .anyMatch(task -> task.getRevision() == number && ObservedTasks.isServing(state, task))) {
                 Revision revision = state.revision(serviceId, number).orElseThrow();
-                Invariant.BAD_RELEASE_JUDGED.check(!revision.getStable() || revision.getRejected(),
-                        "a stable revision fails every request", serviceId, number);
+                // A node that catches up has failed, and the watch goes on when a user resumes.
+                boolean waitsForUser = state.rollout(serviceId).filter(Rollout::hasWatch)
+                        .filter(rollout -> rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE).isPresent();
+                Invariant.BAD_RELEASE_JUDGED.check(!revision.getStable() || revision.getRejected() || waitsForUser,
+                        "a stable revision fails every request", serviceId, number,
+                        state.rollout(serviceId).map(Rollout::getVerdict));
             }
         });
     }

@@ -10,6 +10,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
 import java.util.List;
 
 /** Checks that, without faults, a good release that fits where the old one runs completes, and becomes stable. */
@@ -28,15 +29,27 @@ final class GoodReleaseOracle {
                 .toList();
         return placed.stream().anyMatch(task -> ObservedTasks.isAvailable(state, task))
                 && placed.stream().allMatch(task -> canBeReplacedInPlace(state, task, spec))
+                // A pending or restarted task may still get a node on which the release does not fit.
+                && desired.stream()
+                        .allMatch(task -> requirements(ObservedTasks.spec(state, task)).equals(requirements(spec)))
                 && desired.stream().noneMatch(task -> ObservedVolumes.awaitsMove(state, task));
     }
 
     private static boolean canBeReplacedInPlace(ClusterState state, Task task, TaskSpec spec) {
         Node node = state.node(task.getNodeId()).orElseThrow();
-        return requirements(ObservedTasks.spec(state, task)).equals(requirements(spec))
-                && ObservedTasks.acceptsTasks(state, node.getId()) && CapacityInvariant.meetsConstraints(spec, node)
+        return node.getSession().getLostClockMillis() == 0 && ObservedTasks.acceptsTasks(state, node.getId())
+                && CapacityInvariant.meetsConstraints(spec, node)
                 && SimulatedNetworks.hasFreeAddresses(state, node, spec)
-                && ObservedVolumes.allows(state, task, node.getId());
+                && ObservedVolumes.allows(state, task, node.getId()) && !isAwaitedByTwin(state, task);
+    }
+
+    /** Another service that waits for the task's data may get it first. */
+    private static boolean isAwaitedByTwin(ClusterState state, Task task) {
+        return state.tasksOnNode(task.getNodeId()).stream()
+                .filter(other -> other.getDesired().getState() == TaskState.TASK_STATE_READY
+                        && !other.getServiceId().equals(task.getServiceId()))
+                .anyMatch(other -> SimulatedRemovals.shareData(ObservedTasks.spec(state, task),
+                        ObservedTasks.spec(state, other)));
     }
 
     private static List<Object> requirements(TaskSpec spec) {

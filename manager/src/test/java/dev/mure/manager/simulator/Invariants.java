@@ -259,14 +259,16 @@ final class Invariants {
         boolean served = remaining.stream().anyMatch(TaskStates::isRunning);
         boolean redundant = remaining.stream().anyMatch(other -> ObservedTasks.mayBeRunning(after, other)
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
+                        || (TaskStates.isAvailable(other) && TaskStates.isKeptUnhealthy(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         ObservedRelease current = new ObservedRelease(after, service);
         boolean wasWaiting = !TaskStates.hasStarted(task)
                 && after.task(old.getDesired().getStartAfterStopOf()).filter(TaskStates::occupiesNode).isPresent();
+        boolean fallsBack = remaining.stream().anyMatch(other -> !current.isUpToDate(other));
         if ((hasFailedUnprepared(after, task) || awaitsRegistryAlone(after, task)) && current.isUpToDate(task)
                 && !redundant
-                && !ObservedTasks.mustBeReplaced(after, old)) {
-            Invariant.STOP_HAS_REASON.check(remaining.stream().anyMatch(other -> !current.isUpToDate(other)),
+                && (fallsBack || !ObservedTasks.mustBeReplaced(after, old))) {
+            Invariant.STOP_HAS_REASON.check(fallsBack,
                     "a failed task is cancelled without a fallback", task);
         } else if (wasWaiting && !redundant) {
             // It served nothing, so its successor need not be prepared.
@@ -363,8 +365,8 @@ final class Invariants {
                             || (TaskStates.isRunning(task) && before.task(task.getId())
                                     .filter(old -> ObservedTasks.fillsSlot(before, old)).isPresent()));
             boolean waitsForNode = !service.hasJob() && (!ObservedTasks.hasUsableNode(after, slot.tasks().getLast())
-                    || slot.findsNoNode(after)
-                    || ObservedSlot.of(before, service.getId(), slot.number()).findsNoNode(before));
+                    || slot.foundNoNode(after)
+                    || ObservedSlot.of(before, service.getId(), slot.number()).foundNoNode(before));
             Invariant.STABLE_HAS_RUN.check(ran || waitsForNode, "a slot does not run the revision", tasks);
             anyRan |= ran;
         }

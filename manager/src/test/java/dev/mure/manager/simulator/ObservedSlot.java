@@ -57,7 +57,21 @@ record ObservedSlot(Id id, List<Task> tasks) {
 
     /** True if the slot has no node, and its waiting task may fit on none. */
     boolean findsNoNode(ClusterState state) {
-        return !hasNode(state) && tasks.stream().anyMatch(task -> ObservedTasks.isUnschedulable(state, task));
+        return !hasNode(state) && tasks.stream()
+                .anyMatch(task -> ObservedTasks.isUnschedulable(state, task) || waitsForDirectory(state, task));
+    }
+
+    /** True if the scheduler's last attempt found no node, although there may be room by now. */
+    boolean foundNoNode(ClusterState state) {
+        return findsNoNode(state) || (!hasNode(state) && desiredTasks().stream()
+                .anyMatch(task -> ObservedTasks.isUnassigned(task) && !task.getStatus().getError().isEmpty()));
+    }
+
+    /** Whether replicas stay with a directory depends on what the agents have found in it. */
+    private static boolean waitsForDirectory(ClusterState state, Task task) {
+        return TaskStates.isDesired(task) && ObservedTasks.isUnassigned(task) && !task.getStatus().getError().isEmpty()
+                && state.nodes().stream().anyMatch(node -> !ObservedTasks.acceptsTasks(state, node.getId())
+                        && ObservedVolumes.hasDirectoryOn(state, task, node.getId()));
     }
 
     /** Returns the task that was given up last, for a slot without desired tasks. */

@@ -39,6 +39,7 @@ final class PauseInvariant {
         final Set<PauseCause> resumed = EnumSet.noneOf(PauseCause.class);
         boolean hookFailedInTurn;
         boolean hasStoppedTask;
+        boolean lackedPrimary;
     }
 
     private record Key(String serviceId, long revision, boolean rollback) {
@@ -63,10 +64,10 @@ final class PauseInvariant {
             }
             Observed observed = byRollout.computeIfAbsent(Key.of(rollout.get()), _ -> new Observed());
             Optional<Rollout> same = previous.filter(old -> Key.of(old).equals(Key.of(rollout.get())));
-            if (byUser && same.filter(old -> old.getPauseCause() != rollout.get().getPauseCause()).isPresent()) {
+            if (byUser && same.isPresent() && !ObservedRollouts.isPaused(rollout.get())) {
                 observed.resumed.add(same.get().getPauseCause());
             }
-            observe(after, service, rollout.get(), observed);
+            observe(before, after, service, rollout.get(), observed);
             if (byUser) {
                 continue;
             }
@@ -85,18 +86,22 @@ final class PauseInvariant {
         }
     }
 
-    private static void observe(ClusterState state, Service service, Rollout rollout, Observed observed) {
+    private static void observe(ClusterState before, ClusterState state, Service service, Rollout rollout,
+            Observed observed) {
+        observed.lackedPrimary |= lacksPrimary(state, service) || lacksPrimary(before, service);
         ObservedRelease current = new ObservedRelease(state, service);
         for (SlotProgress progress : rollout.getSlotsList()) {
             ObservedSlot slot = ObservedSlot.of(state, service.getId(), progress.getSlot());
             if (progress.getStartedClockMillis() > 0) {
-                if (slot.hasNode(state)) {
+                if (slot.hasNode(state) || ObservedSlot.of(before, service.getId(), slot.number()).hasNode(before)) {
                     observed.hadNode.add(slot.number());
                 }
-                observed.hookFailedInTurn |= rollout.getToRevision() == service.getRevision() && slot.tasks().stream()
-                        .anyMatch(task -> hasFailedHook(task) && !current.isUpToDate(task)
-                                && task.getDesired().getStopCause() == StopCause.STOP_CAUSE_UPDATE
-                                && task.getStatus().getClockMillis() > progress.getStartedClockMillis());
+                observed.hookFailedInTurn |= rollout.getToRevision() == service.getRevision()
+                        && state.currentRevision(service).orElseThrow().getTask().getPreStopCount() > 0
+                        && slot.tasks().stream()
+                                .anyMatch(task -> hasFailedHook(task) && !current.isUpToDate(task)
+                                        && task.getDesired().getStopCause() == StopCause.STOP_CAUSE_UPDATE
+                                        && task.getStatus().getClockMillis() > progress.getStartedClockMillis());
             }
         }
     }
@@ -153,7 +158,10 @@ final class PauseInvariant {
             case PAUSE_CAUSE_STEP -> rollout.getStepUntilSlots() > 0 && rollout.getSlotsList().stream()
                     .filter(slot -> slot.getStartedClockMillis() > 0).count() >= rollout.getStepUntilSlots();
             case PAUSE_CAUSE_HOOK_FAILED -> mayHold && isNew && servicesWithFailedHook.contains(service.getId());
-            case PAUSE_CAUSE_NO_PRIMARY -> mayHold && isNew && lacksPrimary(state, service);
+            case PAUSE_CAUSE_NO_PRIMARY -> mayHold && isNew && observed.lackedPrimary
+                    && state.tasksOfService(service.getId())
+                            .stream()
+                            .noneMatch(task -> ObservedTasks.isPrimary(state, task) && TaskStates.isAvailable(task));
             case PAUSE_CAUSE_NODE_LOST -> mayHold && rollout.getSlotsList().stream()
                     .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                     .flatMap(slot -> state.tasksOfSlot(service.getId(), slot.getSlot()).stream())
@@ -236,8 +244,10 @@ final class PauseInvariant {
         boolean isFirst = !observed.hasStoppedTask && ObservedSlot.existingOf(before, service.getId()).stream()
                 .allMatch(slot -> slot.tasks().stream()
                         .anyMatch(old -> ObservedTasks.isAvailable(before, old) && !ObservedTasks.isLost(after, old)
-                                && !current.isUpToDate(old)));
-        if (update.isPresent() && isFirst && lacksPrimary(before, service)) {
+                                && !current.isUpToDate(old) && !ObservedTasks.mustBeReplaced(after, old)));
+        boolean allStillRun = ObservedSlot.existingOf(after, service.getId()).stream()
+                .allMatch(slot -> ObservedSlot.of(before, service.getId(), slot.number()).exists());
+        if (update.isPresent() && isFirst && allStillRun && lacksPrimary(before, service)) {
             Invariant.HANDOVER_HOLDS.check(observed.resumed.contains(PauseCause.PAUSE_CAUSE_NO_PRIMARY),
                     "an update stops its first task while none leads", task);
         }

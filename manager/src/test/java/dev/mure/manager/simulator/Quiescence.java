@@ -131,6 +131,17 @@ final class Quiescence {
         }
     }
 
+    /** True if another service has taken the task's exclusive data since the task was placed. */
+    private static boolean waitsForWriter(ClusterState state, Task task) {
+        return task.getDesired().getState() == TaskState.TASK_STATE_READY
+                && state.tasksOnNode(task.getNodeId()).stream()
+                        .filter(other -> TaskStates.isRunning(other)
+                                && !other.getServiceId().equals(task.getServiceId()))
+                        .anyMatch(other -> (ObservedMounts.isExclusive(state, task)
+                                || ObservedMounts.isExclusive(state, other)) && SimulatedRemovals
+                                        .shareData(ObservedTasks.spec(state, task), ObservedTasks.spec(state, other)));
+    }
+
     static boolean updateAwaitsMove(ClusterState state, Service service) {
         return state.rollout(service.getId()).filter(ObservedRollouts::isInProgress).isPresent()
                 && state.tasksOfService(service.getId()).stream()
@@ -202,7 +213,8 @@ final class Quiescence {
         boolean allLongRunning =
                 desired.stream().allMatch(task -> image(state, service, task.getRevision()).isLongRunning());
         // A task stays pending if no node can run it, even alongside the task that it replaces.
-        boolean unschedulable = desired.stream().anyMatch(task -> ObservedTasks.isUnschedulable(state, task));
+        boolean unschedulable = desired.stream()
+                .anyMatch(task -> ObservedTasks.isUnschedulable(state, task) || waitsForWriter(state, task));
         boolean evictionDue =
                 service.hasReplicated() && desired.stream().anyMatch(task -> ObservedTasks.mustBeReplaced(state, task));
         boolean evictionWaits = evictionDue && (unschedulable || DisruptionBudgetInvariant.isUsedUp(state, service));
@@ -211,7 +223,9 @@ final class Quiescence {
                 .filter(rollout -> ObservedRollouts.hasSharesAhead(rollout)).isPresent();
         // A hold keeps the old task of a start-first slot too.
         boolean isHeld =
-                desired.size() == 2 && state.rollout(service.getId()).filter(ObservedRollouts::isHeld).isPresent();
+                desired.size() == 2 && state.rollout(service.getId()).filter(ObservedRollouts::isPaused)
+                        .filter(rollout -> ObservedRollouts.isHeld(rollout) || rollout.getNoPrimaryClockMillis() > 0)
+                        .isPresent();
         if (desired.size() > 1 && allLongRunning && !retainsOldTask && !evictionWaits && !isHeld) {
             problems.add(name + " is held twice");
         }

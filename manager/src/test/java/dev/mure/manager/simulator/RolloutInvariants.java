@@ -54,6 +54,10 @@ final class RolloutInvariants {
         if (byUser) {
             return;
         }
+        if (rollout.getNoPrimaryClockMillis() > 0) {
+            Invariant.PAUSE_HAS_CAUSE.check(PauseInvariant.hasPrimaryCommand(after, service),
+                    "an update waits for a primary that it cannot have", rollout);
+        }
         checkSlotStarts(before, after, service, previous, rollout);
         checkHealthySlots(after, service, previous, rollout);
         checkStateTransition(after, service, previous, rollout);
@@ -213,10 +217,14 @@ final class RolloutInvariants {
                 Task representative = slot.desiredTasks().isEmpty()
                         ? slot.lastDesired().orElseThrow()
                         : slot.desiredTasks().getFirst();
-                // Such a node is given up outside the rollout, perhaps by the next plan.
-                boolean isGivenUp = !slot.isAvailable(after) && after.node(slot.pinnedNodeId())
+                // Such a node is given up outside the rollout, perhaps by a later plan.
+                boolean isGivenUp = after.node(slot.pinnedNodeId())
                         .filter(node -> !CapacityInvariant
                                 .meetsConstraints(after.currentRevision(service).orElseThrow().getTask(), node))
+                        .filter(node -> !slot.isAvailable(after)
+                                || slot.desiredTasks().stream().anyMatch(
+                                        task -> !CapacityInvariant.meetsConstraints(ObservedTasks.spec(after, task),
+                                                node)))
                         .isPresent();
                 Invariant.COMPLETED_IS_CURRENT.check(
                         isGivenUp || current.isUpToDate(representative)
@@ -281,12 +289,15 @@ final class RolloutInvariants {
     private static boolean repeatsLostStage(ClusterState after, Rollout previous, Rollout rollout) {
         Set<Integer> lost = previous.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0)
                 .map(SlotProgress::getSlot).collect(Collectors.toSet());
-        return !lost.isEmpty() && !rollout.getPromoted() && rollout.getReleasedSlots() == previous.getReleasedSlots()
+        boolean lackedReplicas = previous.getMessage().contains("too few replicas");
+        return (!lost.isEmpty() || lackedReplicas) && !rollout.getPromoted()
+                && rollout.getReleasedSlots() == previous.getReleasedSlots()
                 && (rollout.getPolicy().hasCanary() || rollout.getPolicy().getPauseAfterCount() > 0)
                 && rollout.getSlotsList().stream()
                         .noneMatch(slot -> lost.contains(slot.getSlot()) && slot.getStartedClockMillis() > 0)
                 && after.tasksOfService(rollout.getServiceId()).stream().filter(TaskStates::isDesired)
-                        .noneMatch(task -> task.getRevision() == rollout.getToRevision() && TaskStates.isRunning(task));
+                        .noneMatch(task -> task.getRevision() == rollout.getToRevision()
+                                && ObservedTasks.isRunning(after, task));
     }
 
     /**
@@ -308,6 +319,9 @@ final class RolloutInvariants {
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
+        // A slot that has failed may get its next turn in the same step.
+        boolean failed = rollout.getSlotsList().stream().map(SlotProgress::getFailedTaskId).anyMatch(id -> !id.isEmpty()
+                && previous.getSlotsList().stream().map(SlotProgress::getFailedTaskId).noneMatch(id::equals));
         boolean delayedByMove = after.clockMillis() >= previous.getProgressDeadlineClockMillis()
                 && after.tasksOfService(rollout.getServiceId()).stream()
                         .anyMatch(task -> ObservedVolumes.movesOf(after, task).findAny().isPresent());
@@ -316,13 +330,13 @@ final class RolloutInvariants {
                 .filter(TaskStates::isRunning)
                 .anyMatch(task -> after.clockMillis() - task.getStatus().getRunningClockMillis() < ObservedRollouts
                         .monitorMillis(rollout.getPolicy()));
-        boolean waitedForPrimary = previous.getNoPrimaryClockMillis() > 0
-                && PauseInvariant.hasPrimaryCommand(before, after.service(rollout.getServiceId()).orElseThrow());
+        boolean waitedForPrimary = previous.getNoPrimaryClockMillis() > 0;
         boolean waitsForStop =
                 waitsForStop(before, before, rollout.getServiceId())
                         || waitsForStop(before, after, rollout.getServiceId());
         Invariant.PROGRESS_DEADLINE.check(
-                healthy > healthyBefore || canaryFinished || finished || delayedByMove || onProbation || waitsForStop
+                healthy > healthyBefore || canaryFinished || finished || failed || delayedByMove || onProbation
+                        || waitsForStop
                         || waitedForPrimary,
                 "the deadline moves without progress", rollout);
         Invariant.PROGRESS_DEADLINE.check(
@@ -336,8 +350,10 @@ final class RolloutInvariants {
         UpdateConfig policy = rollout.getPolicy();
         EndpointSpec endpoint = state.service(rollout.getServiceId()).orElseThrow().getEndpoint();
         // One slot may still be monitored before the next one begins, which is monitored too.
+        // As in Swarm, monitoring lasts a second longer than a delay that is at least as long.
+        boolean outlastsDelay = Durations.toMillis(policy.getDelay()) >= ObservedRollouts.monitorMillis(policy);
         return Math.max(ObservedRollouts.progressDeadlineMillis(policy), ObservedRollouts.startDeadlineMillis(policy))
-                + 2 * ObservedRollouts.monitorMillis(policy)
+                + 2 * ObservedRollouts.monitorMillis(policy) + (outlastsDelay ? 1_000 : 0)
                 + Stream.of(policy.getMinHealthy(), policy.getDelay(), endpoint.getShutdownDelay())
                         .mapToLong(Durations::toMillis).sum()
                 + (endpoint.getDomainsCount() > 0 ? DRAIN_PERIOD_MILLIS : 0);
@@ -455,12 +471,16 @@ final class RolloutInvariants {
     /** A passed slot needs no turn. An update replaces its task only after all other slots. */
     private static boolean isPassed(ClusterState before, ClusterState after, Service service, Task task) {
         ObservedRelease current = new ObservedRelease(after, service);
-        return rollout(after, service).isPresent() && Invariants.slotOf(after, task).findsNoNode(after)
+        return rollout(after, service).isPresent()
+                && (Invariants.slotOf(after, task).findsNoNode(after)
+                        || Invariants.slotOf(before, task).foundNoNode(before))
                 && (ObservedRollouts.isRollback(rollout(after, service).orElseThrow())
                         || before.tasksOfService(service.getId()).stream()
                                 .filter(other -> ObservedTasks.isServing(before, other)
                                         && ObservedTasks.hasUsableNode(before, other))
-                                .allMatch(current::isUpToDate));
+                                .allMatch(other -> current.isUpToDate(other) || rollout(after, service).orElseThrow()
+                                        .getSlotsList().stream()
+                                        .anyMatch(slot -> slot.getSlot() == other.getSlot() && slot.getGood())));
     }
 
     private static Optional<Rollout> rollout(ClusterState state, Service service) {

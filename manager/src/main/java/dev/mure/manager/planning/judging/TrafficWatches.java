@@ -37,6 +37,13 @@ public final class TrafficWatches {
         }
     }
 
+    /** Continues the open watch of a completed update in the rollout with which a node catches up. */
+    public static void carryOver(Service service, Rollout completed, Rollout.Builder next) {
+        if (isOpen(service, completed)) {
+            next.setWatch(completed.getWatch().toBuilder().clearCompletedClockMillis());
+        }
+    }
+
     /** True if the rollout has a watch that still needs a verdict. */
     public static boolean isOpen(Service service, RolloutOrBuilder rollout) {
         return rollout.hasWatch() && rollout.getToRevision() == service.getRevision()

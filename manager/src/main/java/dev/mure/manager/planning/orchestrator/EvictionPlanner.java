@@ -16,6 +16,7 @@ import dev.mure.manager.planning.stop.StopGate;
 import dev.mure.manager.planning.task.EffectiveTaskState;
 import dev.mure.manager.planning.task.Eviction;
 import dev.mure.manager.planning.task.QuietSlots;
+import dev.mure.manager.planning.task.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.IdSource;
 import dev.mure.manager.state.store.NodeConditions;
@@ -52,7 +53,7 @@ final class EvictionPlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         boolean anyNodeEvicts = state.nodes().stream()
                 .anyMatch(node -> NodeConditions.isDraining(node) || NodeConditions.isAgentTooOld(node));
-        Set<String> affected = affectedByNodeChanges(state, changed);
+        Set<String> affected = affectedBy(state, changed);
         for (Service service : changed.affectedServicesIn(state)) {
             boolean mayEvict =
                     anyNodeEvicts || affected.contains(service.getId()) || hasNodeRequirements(state, service)
@@ -69,17 +70,23 @@ final class EvictionPlanner implements Planner {
      * needed. In a large cluster nodes change constantly, and most changes do not justify scanning all slots of their
      * services.
      */
-    private static Set<String> affectedByNodeChanges(ClusterState state, Changes changed) {
-        if (changed.nodes().isEmpty()) {
-            return Set.of();
-        }
+    private static Set<String> affectedBy(ClusterState state, Changes changed) {
         return changed.slotsIn(state)
                 .stream()
-                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task))
-                        .count() > 1
-                        || slot.desiredTasks().stream().anyMatch(task -> Eviction.isDue(state, task)))
+                .filter(slot -> changed.nodes().isEmpty() ? hasTwinTasks(slot) : mayHaveToEvict(state, slot))
                 .map(slot -> slot.id().serviceId())
                 .collect(Collectors.toSet());
+    }
+
+    /** A task that has returned with its node may begin to serve only later. */
+    private static boolean hasTwinTasks(Slot slot) {
+        List<Task> desired = slot.desiredTasks();
+        return desired.size() > 1 && desired.getFirst().getRevision() == desired.getLast().getRevision();
+    }
+
+    private static boolean mayHaveToEvict(ClusterState state, Slot slot) {
+        return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.fillsSlot(state, task)).count() > 1
+                || slot.desiredTasks().stream().anyMatch(task -> Eviction.isDue(state, task));
     }
 
     /** True if some nodes may be unsuitable for the service, because of its constraints, networks or options. */

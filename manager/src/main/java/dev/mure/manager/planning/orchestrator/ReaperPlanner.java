@@ -59,8 +59,14 @@ final class ReaperPlanner implements Planner {
         return plan.build();
     }
 
-    /** Includes the services of changed stacks, because a deployment that leaves the history releases its revisions. */
+    /**
+     * Includes the services of changed stacks, because a deployment that leaves the history releases its revisions. The
+     * removal of a network may change any service's target of a rollback.
+     */
     private static Collection<Service> trimCandidates(ClusterState state, Changes changed) {
+        if (changed.objects().stream().anyMatch(id -> state.object(id).isEmpty())) {
+            return state.services();
+        }
         Map<String, Service> services = new TreeMap<>();
         changed.affectedServicesIn(state).forEach(service -> services.put(service.getId(), service));
         for (String id : changed.objects()) {

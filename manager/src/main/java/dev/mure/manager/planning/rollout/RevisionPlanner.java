@@ -56,7 +56,7 @@ public final class RevisionPlanner implements Planner {
                 reportedDigest(changedSlots, current.get()).ifPresent(next::setImageDigest);
             }
             if (current.get().getImageDetails().getVolumesCount() == 0) {
-                reportedVolumes(changedSlots, current.get()).ifPresent(
+                reportedVolumes(state, changedSlots, current.get()).ifPresent(
                         paths -> next.getImageDetailsBuilder().addAllVolumes(paths).clearConfigurationUnknown());
             }
             // A timeout removes the pending slots of a global job, and the others may all have completed.
@@ -89,10 +89,13 @@ public final class RevisionPlanner implements Planner {
      * Returns the image's volumes as a task reported them, for an image that could not be inspected before its first
      * task. That there are none matters only to the classes of mounts.
      */
-    private static Optional<List<String>> reportedVolumes(List<Slot> slots, Revision revision) {
+    private static Optional<List<String>> reportedVolumes(ClusterState state, List<Slot> changedSlots,
+            Revision revision) {
         boolean awaited = revision.getMountClassesCount() > 0 && !ImageVolumes.areKnown(revision);
-        return slots.stream()
-                .flatMap(slot -> slot.tasks().stream())
+        // A task may have reported while another revision was current.
+        return (awaited
+                ? state.tasksOfService(revision.getServiceId()).stream()
+                : changedSlots.stream().flatMap(slot -> slot.tasks().stream()))
                 .filter(task -> task.getRevision() == revision.getNumber())
                 .map(Task::getStatus)
                 .filter(status -> status.getContainer().getImageVolumesCount() > 0 || (awaited && isPrepared(status)))

@@ -89,6 +89,11 @@ final class RolloutRound {
                 round.nowMillis());
         round.passed().forEach(slot -> round.progress().pass(slot.number()));
         for (SlotTransition transition : round.transitions()) {
+            if (transition.isExcluded() && round.progress().isInProgress(transition.number())
+                    && !round.progress().find(transition.number()).orElseThrow().getExcluded()) {
+                // Its node has changed during its turn, and is given up only when its new turn has come.
+                round.progress().requeue(transition.number());
+            }
             round.progress().find(transition.number()).filter(_ -> round.progress().started(transition.number()))
                     .ifPresent(slot -> slot
                             .setExcluded(transition.isExcluded())

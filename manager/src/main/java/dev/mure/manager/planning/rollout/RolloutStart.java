@@ -83,6 +83,8 @@ final class RolloutStart {
         // A node that catches up must not put a revision on trial again that has long been stable.
         if (state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
             TrafficWatches.begin(state, service, rollout);
+        } else {
+            replaced.ifPresent(completed -> TrafficWatches.carryOver(service, completed, rollout));
         }
         return Optional.of(rollout.build());
     }

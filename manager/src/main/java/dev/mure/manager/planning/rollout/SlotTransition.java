@@ -150,7 +150,8 @@ final class SlotTransition {
         Optional<Task> main = desired.stream()
                 .filter(task -> EffectiveTaskState.fillsSlot(state, task))
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
-                .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task)));
+                .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task))
+                        .thenComparing(task -> isOutdatedAndUnhealthy(target, task)));
         return main.isEmpty()
                 ? List.of()
                 : desired.stream().filter(task -> superfluous(state, target, main.get(), task, rolloutInProgress))
@@ -159,7 +160,7 @@ final class SlotTransition {
 
     /**
      * True if the other task is not needed next to the main task, which is the one with desired state RUNNING (of
-     * two, the one observed running). Only a new task that will replace the main task is needed, so tasks of an outdated
+     * two, the one observed running, and then the healthy one). Only a new task that will replace the main task is needed, so tasks of an outdated
      * revision are superfluous, and so is every other task if the main task is clean. The exception is a successor with
      * the same spec for an eviction; if a rollout replaces the slot anyway, that successor is kept only if it is
      * already running.
@@ -171,7 +172,8 @@ final class SlotTransition {
         }
         boolean gated = other.getDesired().getState() == TaskState.TASK_STATE_READY;
         boolean isNewer = other.getMeta().getCreatedVersion() > main.getMeta().getCreatedVersion()
-                || (TaskStates.isRunning(main) && !TaskStates.isRunning(other) && !target.isUpToDate(main));
+                || (TaskStates.isRunning(main) && !target.isUpToDate(main)
+                        && (!TaskStates.isRunning(other) || isOutdatedAndUnhealthy(target, other)));
         boolean sameSpec = other.getRevision() == main.getRevision()
                 || (target.isUpToDate(main) && target.isUpToDate(other));
         boolean forEviction = sameSpec && mustLeave(state, main)
@@ -180,6 +182,10 @@ final class SlotTransition {
             return false;
         }
         return target.isUpToDate(main) || !target.isUpToDate(other);
+    }
+
+    private static boolean isOutdatedAndUnhealthy(CurrentSpec target, Task task) {
+        return TaskStates.isKeptUnhealthy(task) && !target.isUpToDate(task);
     }
 
     int number() {

@@ -19,6 +19,7 @@ import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Pauses an update whose next stop may do harm although its release has not failed: a stop hook has failed, no task
@@ -47,9 +48,16 @@ public final class UpdateHolds {
                 applies && round.transitions().stream().anyMatch(slot -> slot.isDirty() && slot.isRunning());
         this.hookForbidsStops = stopsAhead && !failedHook.isEmpty() && !rollout.getFailedHooksAccepted();
         this.awaitPrimary = stopsAhead && !rollout.getNoPrimaryAccepted()
-                && lacksPrimary(round.state(), round.service(), round.active().slots())
-                && round.progress().started() == round.transitions().stream()
-                        .filter(slot -> round.progress().started(slot.number()) && !slot.serving().isEmpty()).count();
+                && (rollout.getNoPrimaryClockMillis() > 0
+                        ? !mayGoOn()
+                        : lacksPrimary(round.state(), round.service(), round.active().slots()) && !hasReplacedTask());
+    }
+
+    /** Slots that have been removed since their turn do not count. */
+    private boolean hasReplacedTask() {
+        return round.progress().finishedCount() > 0 || Stream.concat(round.transitions().stream(),
+                SlotTransition.waitingForNode(round.state(), round.service(), round.active().slots()).stream())
+                .anyMatch(slot -> round.progress().started(slot.number()) && slot.serving().isEmpty());
     }
 
     /** True if the service's primary command succeeds in no task, although all of its slots are available. */
@@ -113,7 +121,7 @@ public final class UpdateHolds {
         return SlotTimeline.UNKNOWN;
     }
 
-    /** The loss of a member is no reason to go on. */
+    /** The loss or the arrival of a member is no reason to go on. */
     private boolean mayGoOn() {
         return !TaskPolicies.hasPrimaryCommand(round.state(), round.service())
                 || round.transitions().stream().noneMatch(SlotTransition::isDirty)

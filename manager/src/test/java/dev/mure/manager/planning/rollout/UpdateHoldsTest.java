@@ -109,6 +109,15 @@ class UpdateHoldsTest {
         assertThat(web.stops()).endsWith(elected ? "n1 update" : "n3 update");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 4})
+    void scalingDoesNotEndTheWaitForAPrimary(int replicas) {
+        Scenario web = withoutPrimary().update("v2").settleFor(2_000).scale(replicas).settleFor(700_000);
+
+        assertThat(web.rollout().getPauseCause()).isEqualTo(PauseCause.PAUSE_CAUSE_NO_PRIMARY);
+        assertThat(web.stops()).noneMatch(stop -> stop.endsWith("update"));
+    }
+
     @Test
     void aShortProgressDeadlineRejectsNoReleaseForLackOfAPrimary() {
         Scenario web = withoutPrimary().updatePolicy(policy -> policy.setStartDeadline(Durations.fromSeconds(2))

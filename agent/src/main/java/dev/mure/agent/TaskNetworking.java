@@ -4,6 +4,7 @@ import dev.mure.agent.dns.DnsRelays;
 import dev.mure.agent.dns.DnsServer;
 import dev.mure.agent.dns.DnsTable;
 import dev.mure.agent.dns.HostResolvers;
+import dev.mure.agent.network.ConntrackUsage;
 import dev.mure.agent.network.DisconnectedTasks;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.network.NetworkTable;
@@ -62,6 +63,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private final NodeNetworks networks;
     private final TunnelMonitor tunnels;
     private final DisconnectedTasks disconnectedTasks = new DisconnectedTasks(this::applyToNetworks);
+    private final ConntrackUsage conntrack = new ConntrackUsage(Path.of("/proc"));
     private final RestartHandover restart;
     private final DnsServer dnsServer;
     private final DnsRelays dnsRelays;
@@ -262,7 +264,13 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     /** Returns the host's network faults. Does not block. */
     List<HostCondition> conditions() {
-        return Stream.concat(networks.conditions().stream(), tunnels.condition().stream()).toList();
+        Optional<HostCondition> setupFails =
+                networks.lastingError().or(() -> portRules.flatMap(PortRules::lastingError))
+                        .map(error -> HostCondition.newBuilder()
+                                .setNetworkSetupFails(HostCondition.NetworkSetupFails.newBuilder().setError(error))
+                                .build());
+        return Stream.concat(networks.conditions().stream(),
+                Stream.of(tunnels.condition(), setupFails, conntrack.condition()).flatMap(Optional::stream)).toList();
     }
 
     /** Stops accepting connections to published ports, before the agent exits. */

@@ -2,14 +2,11 @@ package dev.mure.agent.network;
 
 import dev.mure.node.AddressRange;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Finds foreign routes, such as a VPN's, that capture traffic destined for the mesh: more specific routes, and routes
@@ -17,25 +14,20 @@ import java.util.regex.Pattern;
  */
 final class ConflictingRoutes {
 
-    private static final Pattern DEVICE = Pattern.compile("\\sdev (\\S+)");
-
     private ConflictingRoutes() {}
 
     /**
-     * Verifies each candidate with a route lookup, because only the kernel has the order of its tables. Most hosts have
-     * no candidates.
+     * Verifies each candidate with a route lookup. Most hosts have no candidates.
      */
     static List<HostNetworkState.HostRoute> find(CommandRunner commands, DataPath path, HostNetworkState host)
-            throws InterruptedException {
-        List<HostNetworkState.HostRoute> conflicts = new ArrayList<>();
-        for (Map.Entry<HostNetworkState.HostRoute, Set<String>> candidate : candidates(path, host).entrySet()) {
-            for (String address : candidate.getValue()) {
-                if (!conflicts.contains(candidate.getKey()) && !isRoutedToMure(commands, address)) {
-                    conflicts.add(candidate.getKey());
-                }
-            }
-        }
-        return List.copyOf(conflicts);
+            throws IOException, InterruptedException {
+        Map<HostNetworkState.HostRoute, Set<String>> candidates = candidates(path, host);
+        Map<String, String> devices =
+                RouteLookup.devices(commands, candidates.values().stream().flatMap(Set::stream).distinct().toList());
+        return candidates.entrySet().stream()
+                .filter(candidate -> candidate.getValue().stream()
+                        .anyMatch(address -> !HostNetworkState.isMureOrLoopback(devices.getOrDefault(address, ""))))
+                .map(Map.Entry::getKey).toList();
     }
 
     /** Returns the routes that may take precedence over Mure's, each with addresses to probe. */
@@ -56,14 +48,5 @@ final class ConflictingRoutes {
             }
         }
         return candidates;
-    }
-
-    private static boolean isRoutedToMure(CommandRunner commands, String address) throws InterruptedException {
-        try {
-            Matcher device = DEVICE.matcher(commands.run("ip", "-4", "route", "get", address));
-            return device.find() && HostNetworkState.isMureOrLoopback(device.group(1));
-        } catch (IOException e) {
-            return false; // The address is unroutable.
-        }
     }
 }

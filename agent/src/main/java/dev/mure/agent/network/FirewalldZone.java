@@ -1,7 +1,9 @@
 package dev.mure.agent.network;
 
+import dev.mure.node.firewall.NftListing;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,36 +32,34 @@ final class FirewalldZone {
      * permanent configuration belongs to the administrator.
      */
     void addInterfaces() throws InterruptedException {
-        String rules = listRules();
+        Optional<NftListing> rules = listRules();
         for (String device : devices) {
-            if (!rules.isEmpty() && !containsDevice(rules, device)) {
+            if (rules.filter(found -> !found.mentions(device)).isPresent()) {
                 run("--change-interface=" + device);
             }
         }
     }
 
     void removeInterfaces() throws InterruptedException {
-        String rules = listRules();
+        Optional<NftListing> rules = listRules();
         for (String device : devices) {
-            if (containsDevice(rules, device)) {
+            if (rules.filter(found -> found.mentions(device)).isPresent()) {
                 run("--remove-interface=" + device);
             }
         }
-    }
-
-    private static boolean containsDevice(String rules, String device) {
-        return rules.contains('"' + device + '"');
     }
 
     /**
      * Returns firewalld's rules; empty if firewalld is not running or uses the {@code iptables} backend. Reads them
      * from the kernel, because firewalld takes a second to respond.
      */
-    private String listRules() throws InterruptedException {
+    private Optional<NftListing> listRules() throws InterruptedException {
         try {
-            return commands.isInstalled(FIREWALL_CMD) ? commands.run("nft", "list", "table", "inet", "firewalld") : "";
+            return commands.isInstalled(FIREWALL_CMD)
+                    ? Optional.of(NftListing.read(commands::run, "--terse", "list", "table", "inet", "firewalld"))
+                    : Optional.empty();
         } catch (IOException e) {
-            return "";
+            return Optional.empty();
         }
     }
 

@@ -21,27 +21,28 @@ final class HairpinLink {
      */
     private static final String ADDRESS = "127.73.73.1";
 
-    /** The nftables statement that sends a copy of a packet through the link. */
-    static final String DUP_STATEMENT = "dup to " + ADDRESS + " device \"" + SENDING_DEVICE + "\"";
+    /** Routed through the link. Without the link it is a loopback address, so that no copy ever leaves the host. */
+    private static final String NEXT_HOP = "127.73.73.2";
+    /**
+     * The nftables statement that sends a copy of a packet through the link. It must not name the interface, or a
+     * saved ruleset would fail to load at boot.
+     */
+    static final String DUP_STATEMENT = "dup to " + NEXT_HOP;
 
     private static final String SETUP_SCRIPT = ShellScripts.read(HairpinLink.class, "hairpin.sh");
 
     private final CommandRunner commands;
-    private boolean created;
 
     HairpinLink(CommandRunner commands) {
         this.commands = commands;
     }
 
-    void create() throws IOException, InterruptedException {
-        if (!created) {
-            String _ = commands.run(SETUP_SCRIPT, List.of("sh", "-s", DEVICE, SENDING_DEVICE, ADDRESS));
-            created = true;
-        }
+    /** Creates the link, or restores its settings, which udev changes on some distributions. */
+    void ensure() throws IOException, InterruptedException {
+        String _ = commands.run(SETUP_SCRIPT, List.of("sh", "-s", DEVICE, SENDING_DEVICE, ADDRESS, NEXT_HOP));
     }
 
     void remove() throws IOException, InterruptedException {
-        created = false;
         if (commands.run("ip", "-br", "link").lines().anyMatch(line -> line.startsWith(DEVICE + "@"))) {
             String _ = commands.run("ip", "link", "del", DEVICE);
         }

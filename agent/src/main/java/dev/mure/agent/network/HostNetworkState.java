@@ -1,14 +1,12 @@
 package dev.mure.agent.network;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.mure.agent.json.JsonView;
 import dev.mure.node.AddressRange;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -38,7 +36,12 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes, List<String> g
      * @param filtered true if a bridge passes the packets between its ports through the firewall
      */
     record Link(int index, String name, int mtu, boolean up, String master, boolean hairpin, boolean filtered,
-            List<String> addresses) {}
+            List<String> addresses) {
+
+        boolean hasIpv4Address() {
+            return addresses.stream().anyMatch(address -> !address.contains(":"));
+        }
+    }
 
     /**
      * A unicast route.
@@ -56,16 +59,16 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes, List<String> g
     static HostNetworkState parse(String links, String routes) throws IOException {
         try {
             List<Link> parsed = new ArrayList<>();
-            array(links).forEach(link -> parsed.add(link(link.getAsJsonObject())));
+            array(links).forEach(link -> parsed.add(link(link)));
             List<HostRoute> parsedRoutes = new ArrayList<>();
             List<String> gateways = new ArrayList<>();
-            for (JsonElement route : array(routes)) {
-                parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add);
-                addGateways(route.getAsJsonObject(), gateways);
+            for (JsonView route : array(routes)) {
+                parseRoute(route).ifPresent(parsedRoutes::add);
+                addGateways(route, gateways);
             }
             parsedRoutes.removeIf(route -> isRemoved(route.device(), parsed));
             return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes), List.copyOf(gateways));
-        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
+        } catch (JsonParseException e) {
             throw new IOException("can't parse the output of `ip`: " + e.getMessage(), e);
         }
     }
@@ -79,73 +82,54 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes, List<String> g
                 && links.stream().noneMatch(link -> link.name().equals(device));
     }
 
-    private static JsonArray array(String text) {
-        return text.isBlank() ? new JsonArray() : JsonParser.parseString(text).getAsJsonArray();
+    private static List<JsonView> array(String text) {
+        return JsonView.listOf(JsonParser.parseString(text));
     }
 
-    private static Link link(JsonObject link) {
-        JsonObject info = object(link, "linkinfo");
-        List<String> addresses = new ArrayList<>();
-        if (link.get("addr_info") instanceof JsonArray all) {
-            all.forEach(entry -> addresses.add(string(entry.getAsJsonObject(), "local")));
-        }
-        JsonElement flags = link.get("flags");
-        return new Link(number(link, "ifindex"), string(link, "ifname"), number(link, "mtu"),
-                flags instanceof JsonArray all && all.toString().contains("\"UP\""), string(link, "master"),
-                string(object(info, "info_slave_data"), "hairpin").equals("true"),
-                number(object(info, "info_data"), "nf_call_iptables") == 1, List.copyOf(addresses));
+    private static Link link(JsonView link) {
+        JsonView info = link.object("linkinfo");
+        return new Link((int) link.number("ifindex"), link.string("ifname"), (int) link.number("mtu"),
+                link.strings("flags").contains("UP"), link.string("master"),
+                info.object("info_slave_data").isTrue("hairpin"),
+                info.object("info_data").number("nf_call_iptables") == 1,
+                link.objects("addr_info").stream().map(address -> address.string("local")).toList());
     }
 
-    private static Optional<HostRoute> parseRoute(JsonObject route) {
-        String destination = string(route, "dst");
-        boolean unicast = !route.has("type") || string(route, "type").equals("unicast");
+    private static Optional<HostRoute> parseRoute(JsonView route) {
+        String destination = route.string("dst");
+        boolean unicast = !route.has("type") || route.string("type").equals("unicast");
         return unicast
                 ? AddressRange.parse(destination.equals("default") ? "0.0.0.0/0" : destination)
-                        .map(range -> new HostRoute(range, string(route, "dev"), string(route, "prefsrc"),
+                        .map(range -> new HostRoute(range, route.string("dev"), route.string("prefsrc"),
                                 !route.has("table")))
                 : Optional.empty();
     }
 
-    private static void addGateways(JsonObject route, List<String> gateways) {
-        if (route.has("gateway") && !isMureOrLoopback(string(route, "dev"))) {
-            gateways.add(string(route, "gateway"));
+    private static void addGateways(JsonView route, List<String> gateways) {
+        if (route.has("gateway") && !isMureOrLoopback(route.string("dev"))) {
+            gateways.add(route.string("gateway"));
         }
-        if (route.get("nexthops") instanceof JsonArray hops) {
-            hops.forEach(hop -> addGateways(hop.getAsJsonObject(), gateways));
-        }
-    }
-
-    private static JsonObject object(JsonObject parent, String name) {
-        return parent.get(name) instanceof JsonObject parsed ? parsed : new JsonObject();
-    }
-
-    private static String string(JsonObject parent, String name) {
-        return parent.has(name) ? parent.get(name).getAsString() : "";
-    }
-
-    private static int number(JsonObject parent, String name) {
-        return parent.has(name) ? parent.get(name).getAsInt() : 0;
+        route.objects("nexthops").forEach(hop -> addGateways(hop, gateways));
     }
 
     Optional<Link> link(String name) {
         return links.stream().filter(link -> link.name().equals(name)).findFirst();
     }
 
-    /** Returns the largest mesh MTU with which a packet still fits into one underlay packet to each of the peers. */
-    int meshMtu(List<String> peers) {
-        List<AddressRange> destinations = peers.stream().flatMap(peer -> AddressRange.parse(peer).stream()).toList();
-        int underlayMtu = (destinations.isEmpty() ? List.of(new AddressRange(0, 0)) : destinations).stream()
-                .flatMap(address -> routeTo(address).flatMap(route -> link(route.device())).stream())
-                .mapToInt(Link::mtu)
-                .min()
-                .orElse(DEFAULT_MTU);
+    /**
+     * Returns the largest mesh MTU with which a packet still fits into one underlay packet to each of the peers.
+     *
+     * @param devices the interfaces to the peers; the default route's stands in while there are none
+     */
+    int meshMtu(Collection<String> devices) {
+        List<String> underlay = devices.stream().filter(device -> !isMureOrLoopback(device)).toList();
+        Stream<String> used = underlay.isEmpty()
+                ? routes.stream().filter(route -> route.main() && route.destination().prefix() == 0)
+                        .map(HostRoute::device).limit(1)
+                : underlay.stream();
+        int underlayMtu =
+                used.distinct().flatMap(device -> link(device).stream()).mapToInt(Link::mtu).min().orElse(DEFAULT_MTU);
         return Math.clamp(underlayMtu - WIREGUARD_OVERHEAD, MIN_MTU, MAX_MTU);
-    }
-
-    private Optional<HostRoute> routeTo(AddressRange address) {
-        return routes.stream()
-                .filter(route -> route.main() && route.destination().contains(address))
-                .max(Comparator.comparingInt(route -> route.destination().prefix()));
     }
 
     /** Returns the routes that do not belong to Mure, whose interface names share a prefix. Excludes default routes. */

@@ -1,11 +1,13 @@
 package dev.mure.agent.network;
 
+import dev.mure.node.firewall.ChainName;
+import dev.mure.node.firewall.NftListing;
+import dev.mure.node.firewall.NftListing.Chain;
+import dev.mure.node.firewall.NftListing.Rule;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,12 +20,6 @@ final class InputChains {
 
     private static final Logger log = LoggerFactory.getLogger(InputChains.class);
 
-    private static final Pattern TABLE = Pattern.compile("table (\\S+ \\S+) \\{");
-    private static final Pattern CHAIN = Pattern.compile("\\s+chain (\\S+) \\{");
-    private static final Pattern INPUT_HOOK = Pattern.compile("\\s+type filter hook input .*");
-    /** Matches a chain that drops by its policy or by its last rule. */
-    private static final Pattern DROPS_BY_DEFAULT =
-            Pattern.compile("policy drop;|\\n\\s+(counter packets \\d+ bytes \\d+ )?(drop|reject)[^\\n]*\\n\\s*}");
     /**
      * Chains to skip: those of {@code iptables}, which must manage its own rules; those of firewalld, which allows no
      * foreign rules; Mure's own; and those of other families.
@@ -31,72 +27,60 @@ final class InputChains {
     private static final Pattern EXCLUDED =
             Pattern.compile("ip filter INPUT|\\S+ (firewalld|mure|mure_ports) \\S+|(ip6|bridge|arp) .*");
 
-    private static final String COMMENT = "comment \"names for containers, by Mure\"";
-    private static final Pattern OWN_RULE = Pattern.compile(COMMENT + " # handle (\\d+)");
+    private static final String COMMENT = "names for containers, by Mure";
 
     private final CommandRunner commands;
-    private final Set<String> failedChains = new HashSet<>();
+    private final Set<ChainName> failedChains = new HashSet<>();
 
     InputChains(CommandRunner commands) {
         this.commands = commands;
     }
 
-    /** Adds the accept rule to each chain that needs it and lacks it. */
-    void addAcceptRules() throws IOException, InterruptedException {
-        for (String chain : listChains()) {
+    /**
+     * Adds the accept rule to each chain that needs it and lacks it.
+     *
+     * @param chains all chains of the host
+     */
+    void addAcceptRules(List<Chain> chains) throws InterruptedException {
+        for (Chain chain : inputChains(chains)) {
             try {
-                addAcceptRules(chain);
+                addAcceptRule(chain);
             } catch (IOException e) {
-                if (failedChains.add(chain)) {
+                if (failedChains.add(chain.name())) {
                     log.warn("Containers might not reach this node's DNS server: {}", e.getMessage());
                 }
             }
         }
     }
 
-    private void addAcceptRules(String chain) throws IOException, InterruptedException {
-        String rules = listRules(chain);
-        if (DROPS_BY_DEFAULT.matcher(rules).find() && !rules.contains(COMMENT)) {
-            run("insert rule " + chain + " meta mark & " + MarkRule.MARK + " == " + MarkRule.MARK + " accept "
-                    + COMMENT);
-            log.info("Added a rule to nftables chain {} to allow DNS queries from containers", chain);
+    private void addAcceptRule(Chain chain) throws IOException, InterruptedException {
+        List<Rule> rules = rulesOf(chain.name());
+        boolean dropsByDefault = chain.policy().equals("drop") || (!rules.isEmpty() && rules.getLast().dropsAll());
+        if (dropsByDefault && rules.stream().map(Rule::comment).noneMatch(COMMENT::equals)) {
+            run("insert rule " + chain.name() + " meta mark & " + MarkRule.MARK + " == " + MarkRule.MARK
+                    + " accept comment \"" + COMMENT + '"');
+            log.info("Added a rule to nftables chain {} to allow DNS queries from containers", chain.name());
         }
     }
 
-    void removeAcceptRules() throws IOException, InterruptedException {
-        for (String chain : listChains()) {
-            Matcher mureRule = OWN_RULE.matcher(listRules(chain));
-            while (mureRule.find()) {
-                run("delete rule " + chain + " handle " + mureRule.group(1));
+    void removeAcceptRules(List<Chain> chains) throws IOException, InterruptedException {
+        for (Chain chain : inputChains(chains)) {
+            for (Rule rule : rulesOf(chain.name())) {
+                if (rule.comment().equals(COMMENT)) {
+                    run("delete rule " + chain.name() + " handle " + rule.handle());
+                }
             }
         }
     }
 
-    private List<String> listChains() throws IOException, InterruptedException {
-        return parse(commands.run("nft", "list", "chains"));
+    private static List<Chain> inputChains(List<Chain> chains) {
+        return chains.stream().filter(chain -> chain.type().equals("filter") && chain.hook().equals("input")
+                && !EXCLUDED.matcher(chain.name().toString()).matches()).toList();
     }
 
-    /** Returns the input chains, each as its family, table and name. */
-    static List<String> parse(String text) {
-        List<String> chains = new ArrayList<>();
-        String table = "";
-        String chain = "";
-        for (String line : text.split("\n", -1)) {
-            Matcher tableMatch = TABLE.matcher(line);
-            Matcher chainMatch = CHAIN.matcher(line);
-            if (tableMatch.matches()) {
-                table = tableMatch.group(1);
-            } else if (chainMatch.matches()) {
-                chain = table + " " + chainMatch.group(1);
-            } else if (INPUT_HOOK.matcher(line).matches() && !EXCLUDED.matcher(chain).matches()) {
-                chains.add(chain);
-            }
-        }
-        return chains;
-    }
-
-    private String listRules(String chain) throws IOException, InterruptedException {
-        return commands.run("list chain " + chain, List.of("nft", "-a", "-f", "-"));
+    private List<Rule> rulesOf(ChainName chain) throws IOException, InterruptedException {
+        return NftListing.read(commands::run, "--terse", "list", "chain", chain.family(), chain.table(), chain.name())
+                .rules();
     }
 
     private void run(String change) throws IOException, InterruptedException {

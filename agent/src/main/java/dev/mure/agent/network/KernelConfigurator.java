@@ -7,9 +7,11 @@ import dev.mure.agent.runtime.ShellScripts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,6 +27,9 @@ final class KernelConfigurator {
     private final NftablesTable nftables;
     private Optional<MeshLink> meshLink = Optional.empty();
     private Optional<Cached> cached = Optional.empty();
+    /** The interface indexes of the bridges that have been ready. The engine may still be setting up any other. */
+    private final Set<Integer> readyBridges = new HashSet<>();
+    private final Set<String> deadPeers = ConcurrentHashMap.newKeySet();
 
     /**
      * The last applied configuration, with the host state on which it was based and the time of the last full
@@ -71,25 +76,62 @@ final class KernelConfigurator {
         int localMtu = link.localMtu(path, host);
         // A peer's interface silently drops packets above its own MTU.
         int mtu = table.mesh().getMtu() == 0 ? localMtu : Math.min(localMtu, table.mesh().getMtu());
-        link.configure(path, host, mtu);
+        Set<String> dead = Set.copyOf(deadPeers);
+        deadPeers.removeAll(dead);
+        link.configure(path, host, mtu, dead);
+        if (repairBridges(path, host)) {
+            host = readHostState(commands);
+        }
         List<Bridge> bridges = new ArrayList<>();
         for (Bridge bridge : path.bridges()) {
             // A bridge of the node's previous mesh number can have no route from the new gateway.
             if (host.link(bridge.device()).filter(found -> found.up() && found.addresses().contains(bridge.gateway()))
                     .isPresent()) {
                 bridges.add(bridge);
+                readyBridges.add(host.link(bridge.device()).orElseThrow().index());
             }
         }
         applySysctls(bridges);
-        List<String> changes = ipCommands(path, bridges, host, device);
-        if (!changes.isEmpty()) {
-            String _ = commands.run(String.join("\n", changes) + "\n", List.of("ip", "-batch", "-"));
-        }
+        runIp(ipCommands(path, bridges, host, device));
         Applied applied = new Applied(table, path, mtu, localMtu,
                 bridges.stream().map(Bridge::device).collect(Collectors.toUnmodifiableSet()),
                 ConflictingRoutes.find(commands, path, host), startedNanos);
         cached = Optional.of(new Cached(applied, host, System.nanoTime()));
         return applied;
+    }
+
+    /** Has the next reconciliation remove and add these WireGuard peers. Thread-safe. */
+    void resetPeers(List<String> publicKeys) {
+        deadPeers.addAll(publicKeys);
+    }
+
+    /** Returns true if a bridge had been taken down, or had lost its address. */
+    private boolean repairBridges(DataPath path, HostNetworkState host) throws IOException, InterruptedException {
+        readyBridges.retainAll(host.links().stream().map(Link::index).collect(Collectors.toSet()));
+        List<String> changes = new ArrayList<>();
+        for (Bridge bridge : path.bridges()) {
+            Optional<Link> link = host.link(bridge.device()).filter(found -> readyBridges.contains(found.index()));
+            if (link.filter(found -> !found.up()).isPresent()) {
+                changes.add("link set dev " + bridge.device() + " up");
+            }
+            if (link.filter(found -> !found.hasIpv4Address()).isPresent()) {
+                changes.add("address replace " + bridge.gateway() + '/' + bridge.range().prefix() + " broadcast + dev "
+                        + bridge.device());
+            }
+        }
+        runIp(changes);
+        return !changes.isEmpty();
+    }
+
+    private void runIp(List<String> changes) throws IOException, InterruptedException {
+        if (!changes.isEmpty()) {
+            String _ = commands.run(String.join("\n", changes) + "\n", List.of("ip", "-batch", "-"));
+        }
+    }
+
+    /** True if the fast path has left its table to be read back by another pass, for which no task waits. */
+    boolean hasUnreadTable() {
+        return nftables.isUnread();
     }
 
     /**
@@ -101,12 +143,17 @@ final class KernelConfigurator {
         Optional<Cached> recent =
                 cached.filter(previous -> System.nanoTime() - previous.cachedNanos < maxAge.toNanos()
                         && previous.applied.table.mesh().equals(table.mesh())
-                        && !previous.applied.table.isEquivalentTo(table));
+                        && (!previous.applied.table.isEquivalentTo(table) || nftables.isUnread()));
         if (recent.isEmpty()) {
             return Optional.empty();
         }
         Cached previous = recent.get();
         cached = Optional.empty();
+        if (previous.applied.table.isEquivalentTo(table)) {
+            nftables.readBack();
+            cached = recent;
+            return Optional.of(previous.applied);
+        }
         DataPath path = DataPath.of(table, settings.nodeId(), device, previous.host);
         nftables.replace(path);
         Applied applied = new Applied(table, path, previous.applied.mtu, previous.applied.localMtu,

@@ -1,7 +1,10 @@
 package dev.mure.agent.network;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import dev.mure.agent.network.DataPath.Peer;
 import dev.mure.agent.network.HostNetworkState.Link;
+import dev.mure.agent.network.WireGuardDump.PeerSettings;
 import dev.mure.node.AddressRange;
 import dev.mure.node.NodeAddress;
 import java.io.IOException;
@@ -9,14 +12,24 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The WireGuard interface through which this node reaches the other nodes. */
 final class MeshLink {
+
+    private static final Logger log = LoggerFactory.getLogger(MeshLink.class);
 
     /** Keeps firewalls between nodes open, and makes a restarted node contact its peers immediately. */
     static final int KEEPALIVE_SECONDS = 25;
@@ -61,19 +74,33 @@ final class MeshLink {
     }
 
     /** Returns the largest MTU that this host's interfaces to the peers allow. */
-    int localMtu(DataPath path, HostNetworkState host) {
-        return host.meshMtu(path.peers().stream()
+    int localMtu(DataPath path, HostNetworkState host) throws IOException, InterruptedException {
+        return host.meshMtu(RouteLookup.devices(commands, path.peers().stream()
                 .flatMap(peer -> resolver.resolve(peer.endpoint()).stream())
                 .map(NodeAddress::host)
-                .toList());
+                .toList()).values());
     }
 
-    /** Configures the peers, the MTU and the address. */
-    void configure(DataPath path, HostNetworkState host, int mtu) throws IOException, InterruptedException {
+    /**
+     * Configures the peers, the MTU and the address, and repairs what another program has changed.
+     *
+     * @param deadPeers the public keys of peers whose state is to be reset
+     */
+    void configure(DataPath path, HostNetworkState host, int mtu, Set<String> deadPeers)
+            throws IOException, InterruptedException {
         Link link = host.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
         AppliedConfig desired =
                 new AppliedConfig(link.index(), host.hostAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
-        if (!applied.equals(Optional.of(desired))) {
+        Set<String> faultyPeers = new TreeSet<>(deadPeers);
+        boolean intact = applied.equals(Optional.of(desired));
+        if (intact) {
+            WireGuardDump actual = WireGuardDump.read(commands, device);
+            faultyPeers.addAll(alteredPeers(path.peers(), actual));
+            intact = actual.publicKey().equals(Base64.getEncoder().encodeToString(key.publicKey()))
+                    && actual.port().equals(Integer.toString(port));
+        }
+        if (!intact || !faultyPeers.isEmpty()) {
+            remove(faultyPeers);
             if (applied.isPresent()) {
                 // Re-enabling the keep-alive sends a packet immediately, from which the peers learn this node's current
                 // address.
@@ -88,6 +115,30 @@ final class MeshLink {
         if (!link.addresses().contains(path.address())) {
             String _ = commands.run("ip", "-4", "addr", "flush", "dev", device);
             String _ = commands.run("ip", "addr", "replace", path.address() + "/32", "dev", device);
+        }
+    }
+
+    /** Returns the public keys of the peers that are missing, foreign or set up differently. */
+    private static Set<String> alteredPeers(List<Peer> peers, WireGuardDump actual) {
+        Map<String, PeerSettings> desired = new HashMap<>();
+        for (Peer peer : peers) {
+            desired.put(peer.publicKey(), new PeerSettings(false,
+                    peer.allowedIps().stream().map(AddressRange::toString).collect(Collectors.toSet()),
+                    Integer.toString(KEEPALIVE_SECONDS)));
+        }
+        Map<String, PeerSettings> found = Maps.transformValues(actual.peers(), WireGuardDump.PeerState::settings);
+        return Sets.filter(Sets.union(desired.keySet(), found.keySet()),
+                publicKey -> !Objects.equals(desired.get(publicKey), found.get(publicKey)));
+    }
+
+    /** Applying the configuration would keep a peer's last handshake, and the settings that it does not mention. */
+    private void remove(Set<String> publicKeys) throws IOException, InterruptedException {
+        if (!publicKeys.isEmpty()) {
+            log.info("Resetting {} WireGuard peers that are dead or were changed by another program",
+                    publicKeys.size());
+            List<String> command = new ArrayList<>(List.of("wg", "set", device));
+            publicKeys.forEach(publicKey -> command.addAll(List.of("peer", publicKey, "remove")));
+            String _ = commands.run("", command);
         }
     }
 

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the network faults of this host that only an operator can repair. Read-only. */
+/** Finds the network faults of this host that the agent cannot prevent. Read-only. */
 final class NetworkMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(NetworkMonitor.class);
@@ -54,15 +54,18 @@ final class NetworkMonitor {
      *
      * @param applied empty until the cluster has had a network
      * @param readyNodes the nodes that are expected to respond
+     * @return the public keys of the {@linkplain PeerReachability#takeDeadPeers dead peers}
      */
-    void check(Optional<Applied> applied, List<MeshNode> readyNodes) throws InterruptedException {
+    List<String> check(Optional<Applied> applied, List<MeshNode> readyNodes, long nowNanos)
+            throws InterruptedException {
         try {
             checkFirewall(applied.map(NetworkMonitor::bridgeAddresses).orElse(Map.of()));
         } catch (IOException e) {
             logFailure(e);
         }
         try {
-            checkPeers(applied.map(state -> state.table().mesh()).orElse(Mesh.getDefaultInstance()), readyNodes);
+            checkPeers(applied.map(state -> state.table().mesh()).orElse(Mesh.getDefaultInstance()), readyNodes,
+                    nowNanos);
         } catch (IOException e) {
             logFailure(e);
         }
@@ -72,6 +75,7 @@ final class NetworkMonitor {
                     current.stream().map(TextFormat.printer().emittingSingleLine(true)::printToString).toList());
             conditions = current;
         }
+        return peers.takeDeadPeers(nowNanos);
     }
 
     private void checkFirewall(Map<String, String> bridges) throws IOException, InterruptedException {
@@ -113,10 +117,11 @@ final class NetworkMonitor {
         return addresses;
     }
 
-    private void checkPeers(Mesh mesh, List<MeshNode> readyNodes) throws IOException, InterruptedException {
+    private void checkPeers(Mesh mesh, List<MeshNode> readyNodes, long nowNanos)
+            throws IOException, InterruptedException {
         boolean inUse = mesh.getNetworksCount() > 0 && mesh.getNodesCount() > 1;
-        String dump = inUse ? commands.run("wg", "show", meshDevice, "dump") : "";
-        List<String> unreachable = peers.update(readyNodes, dump, System.nanoTime());
+        WireGuardDump dump = inUse ? WireGuardDump.read(commands, meshDevice) : WireGuardDump.parse("");
+        List<String> unreachable = peers.update(readyNodes, dump, nowNanos);
         if (unreachable.isEmpty()) {
             peerConditions = List.of();
             return;

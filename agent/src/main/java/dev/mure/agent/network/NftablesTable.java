@@ -1,14 +1,16 @@
 package dev.mure.agent.network;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import dev.mure.node.NodeAddress;
+import dev.mure.node.firewall.NftListing;
+import dev.mure.node.firewall.NftListing.Chain;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,15 +19,16 @@ final class NftablesTable {
 
     private static final Logger log = LoggerFactory.getLogger(NftablesTable.class);
 
-    private static final Pattern TARGETS = Pattern.compile("(?m)^\\s*dnat to .*$");
-    private static final Pattern ADDRESS = Pattern.compile("[0-9]+(?:\\.[0-9]+){3}");
-
     private final CommandRunner commands;
     private final List<MarkRule> markRules;
     private final InputChains inputChains;
     private final FirewalldZone zone;
     private boolean matchesSockets = true;
     private Optional<DataPath> applied = Optional.empty();
+    /** The stamp of the table that was installed last, until that table has been read back. */
+    private Optional<TableStamp> unread = Optional.empty();
+    /** The applied table as the kernel lists it, which cannot be derived from the input of {@code nft}. */
+    private Optional<HashCode> expectedContent = Optional.empty();
     /** Removed targets whose conntrack entries have not been deleted yet. */
     private final Set<String> staleTargets = new HashSet<>();
 
@@ -40,26 +43,61 @@ final class NftablesTable {
         this.zone = new FirewalldZone(commands, List.of(device, HairpinLink.DEVICE));
     }
 
-    /** Installs the table if it is missing or outdated, and restores the rules in other firewalls. */
+    /** Installs the table if it is missing, outdated or altered, and restores the rules in other firewalls. */
     void reconcile(DataPath path) throws IOException, InterruptedException {
-        boolean installed = isInstalled();
+        List<Chain> chains = listChains();
+        boolean installed = isInstalled(chains);
         if (installed && applied.isEmpty()) {
-            staleTargets.addAll(installedTargets());
+            // An earlier agent has created the table.
+            listTable().rules().stream().flatMap(rule -> rule.literalsOf("dnat")).filter(NodeAddress::isIp)
+                    .forEach(staleTargets::add);
         }
-        if (!installed || !applied.map(DataPath::firewall).equals(Optional.of(path.firewall()))) {
+        if (!installed || !applied.map(DataPath::firewall).equals(Optional.of(path.firewall())) || !isIntact()) {
             replace(path);
+            readBack();
         }
         for (MarkRule rule : markRules) {
             rule.ensure();
         }
-        inputChains.addAcceptRules();
+        inputChains.addAcceptRules(chains);
         zone.addInterfaces();
+    }
+
+    private boolean isIntact() throws IOException, InterruptedException {
+        if (unread.isPresent()) {
+            readBack();
+            return expectedContent.isPresent();
+        }
+        boolean intact = expectedContent.equals(Optional.of(contentOf(listTable())));
+        if (!intact) {
+            log.warn("Restoring the nftables table {}, which another program has changed", OverlayFirewall.TABLE);
+        }
+        return intact;
+    }
+
+    /** True if {@link #readBack} is due. */
+    boolean isUnread() {
+        return unread.isPresent();
+    }
+
+    /** Records the content of the table that has just been installed, unless another has already replaced it. */
+    void readBack() throws IOException, InterruptedException {
+        String stamp = unread.orElseThrow().chain();
+        unread = Optional.empty();
+        expectedContent = Optional.of(listTable()).filter(table -> table.mentions(stamp)).map(NftablesTable::contentOf);
+    }
+
+    private static HashCode contentOf(NftListing table) {
+        return Hashing.sha256().hashUnencodedChars(table.configuration());
     }
 
     /** Replaces the whole table, and deletes the conntrack entries of targets that are no longer in it. */
     void replace(DataPath path) throws IOException, InterruptedException {
         applied.ifPresent(previous -> staleTargets.addAll(previous.targets()));
-        install(path.firewall());
+        TableStamp stamp = TableStamp.next();
+        install(path.firewall() + stamp.addTo("ip", OverlayFirewall.TABLE));
+        unread = Optional.of(stamp);
+        expectedContent = Optional.empty();
         applied = Optional.of(path);
         staleTargets.removeAll(path.targets());
         for (String address : List.copyOf(staleTargets)) {
@@ -82,19 +120,18 @@ final class NftablesTable {
         matchesSockets = false;
     }
 
-    /** True if the table exists. A firewall reload flushes all tables. */
-    private boolean isInstalled() throws IOException, InterruptedException {
-        return commands.run("nft", "list", "tables", "ip").lines()
-                .anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
+    /** A firewall reload flushes all tables. */
+    private static boolean isInstalled(List<Chain> chains) {
+        return chains.stream().map(Chain::name)
+                .anyMatch(chain -> chain.family().equals("ip") && chain.table().equals(OverlayFirewall.TABLE));
     }
 
-    /** Returns the targets in the installed table, which an earlier agent created. */
-    private Set<String> installedTargets() throws IOException, InterruptedException {
-        return TARGETS.matcher(commands.run("nft", "list", "table", "ip", OverlayFirewall.TABLE))
-                .results()
-                .flatMap(line -> ADDRESS.matcher(line.group()).results())
-                .map(MatchResult::group)
-                .collect(Collectors.toSet());
+    private List<Chain> listChains() throws IOException, InterruptedException {
+        return NftListing.read(commands::run, "list", "chains").chains();
+    }
+
+    private NftListing listTable() throws IOException, InterruptedException {
+        return NftListing.read(commands::run, "list", "table", "ip", OverlayFirewall.TABLE);
     }
 
     /**
@@ -130,14 +167,14 @@ final class NftablesTable {
     }
 
     void clear() throws IOException, InterruptedException {
-        if (isInstalled()) {
-            String _ = commands.run("nft", "delete", "table", "ip", OverlayFirewall.TABLE);
-        }
+        // Adding the table first lets the deletion succeed without it.
+        String _ = commands.run("table ip %1$s\ndelete table ip %1$s\n".formatted(OverlayFirewall.TABLE),
+                List.of("nft", "-f", "-"));
         applied = Optional.empty();
         for (MarkRule rule : markRules) {
             rule.remove();
         }
-        inputChains.removeAcceptRules();
+        inputChains.removeAcceptRules(listChains());
         zone.removeInterfaces();
     }
 }

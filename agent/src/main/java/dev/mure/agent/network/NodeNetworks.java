@@ -128,8 +128,23 @@ public final class NodeNetworks implements AutoCloseable {
     public synchronized void startMonitoring() {
         if (!stopped && monitorLoop.isEmpty() && monitor.isPresent()) {
             monitorLoop = Optional.of(ReconcileLoop.start("network-monitor", NetworkMonitor.CHECK_INTERVAL,
-                    () -> monitor.get().check(applied, received.map(NetworkTable::readyNodes).orElse(List.of()))));
+                    () -> checkHost(System.nanoTime())));
         }
+    }
+
+    void checkHost(long nowNanos) throws InterruptedException {
+        List<String> deadPeers =
+                monitor.orElseThrow().check(applied, received.map(NetworkTable::readyNodes).orElse(List.of()),
+                        nowNanos);
+        if (!deadPeers.isEmpty()) {
+            kernel.resetPeers(deadPeers);
+            onContainersChanged();
+        }
+    }
+
+    /** Returns the failure that keeps the kernel from being set up or repaired. Does not block. */
+    public Optional<String> lastingError() {
+        return loops.flatMap(running -> running.kernel.lastingError());
     }
 
     /** Returns the host's network faults. Does not block. */
@@ -205,6 +220,9 @@ public final class NodeNetworks implements AutoCloseable {
         KernelConfigurator.Applied result = fastResult.isPresent() ? fastResult.get() : kernel.reconcile(desired);
         Optional<Integer> previousMtu = localMtu();
         applied = Optional.of(result);
+        if (kernel.hasUnreadTable()) {
+            loops.ifPresent(running -> running.kernel.trigger());
+        }
         if (!localMtu().equals(previousMtu)) {
             changeSignal.release();
         }

@@ -1,5 +1,6 @@
 package dev.mure.agent.network;
 
+import dev.mure.agent.network.WireGuardDump.Counters;
 import dev.mure.v1.MeshNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -7,8 +8,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Detects unreachable peers from successive samples of WireGuard's counters. Has no I/O and no clock. */
 final class PeerReachability {
@@ -23,15 +22,6 @@ final class PeerReachability {
     /** Lets a peer apply a new key or address, and WireGuard retry a lost handshake. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(20);
 
-    /** Public key, preshared key, endpoint, allowed IPs, latest handshake, bytes received and sent, keep-alive. */
-    private static final Pattern PEER_LINE =
-            Pattern.compile("(?m)^(\\S+)\t\\S+\t\\S+\t\\S+\t(\\d+)\t(\\d+)\t(\\d+)\t\\S+$");
-
-    /**
-     * @param handshake the wall time of the latest handshake, or 0. Compared only for equality, because clocks jump
-     */
-    private record Counters(long handshake, long received, long sent) {}
-
     /** Keyed by the whole message, so that a peer with a new key or address gets a new grace period. */
     private Map<MeshNode, PeerHistory> histories = Map.of();
 
@@ -39,21 +29,20 @@ final class PeerReachability {
      * Records a sample, and returns the ids of the nodes that are unreachable.
      *
      * @param nodes the ready nodes; one that was absent from the last call gets a new grace period
-     * @param dump the output of {@code wg show DEVICE dump}
      */
-    List<String> update(List<MeshNode> nodes, String dump, long nowNanos) {
-        Map<String, Counters> sample = parse(dump);
+    List<String> update(List<MeshNode> nodes, WireGuardDump dump, long nowNanos) {
         Map<MeshNode, PeerHistory> current = new HashMap<>();
         List<String> unreachable = new ArrayList<>();
         for (MeshNode node : nodes) {
-            Counters counters = sample.get(Base64.getEncoder().encodeToString(node.getPublicKey().toByteArray()));
-            if (counters == null) {
+            WireGuardDump.PeerState peer = dump.peers().get(publicKeyOf(node));
+            if (peer == null) {
                 continue;
             }
+            Counters counters = peer.counters();
             PeerHistory history = histories.getOrDefault(node, new PeerHistory(counters, nowNanos));
             history.update(counters, nowNanos);
             current.put(node, history);
-            if (nowNanos - history.graceStartNanos >= GRACE_PERIOD.toNanos()) {
+            if (history.isUnreachable(nowNanos)) {
                 unreachable.add(node.getNodeId());
             }
         }
@@ -61,14 +50,24 @@ final class PeerReachability {
         return unreachable;
     }
 
-    private static Map<String, Counters> parse(String dump) {
-        Map<String, Counters> byPublicKey = new HashMap<>();
-        Matcher line = PEER_LINE.matcher(dump);
-        while (line.find()) {
-            byPublicKey.put(line.group(1), new Counters(Long.parseLong(line.group(2)), Long.parseLong(line.group(3)),
-                    Long.parseLong(line.group(4))));
-        }
-        return byPublicKey;
+    /**
+     * Returns the public keys of the unreachable peers whose session has expired, each at most once per lifetime of a
+     * session. WireGuard refuses a handshake that is older than the last one, so after a peer's clock was set back, only
+     * removing and adding the peer revives the link.
+     */
+    List<String> takeDeadPeers(long nowNanos) {
+        List<String> dead = new ArrayList<>();
+        histories.forEach((node, history) -> {
+            if (history.isUnreachable(nowNanos) && nowNanos - history.handshakeNanos > MAX_HANDSHAKE_AGE.toNanos()) {
+                history.handshakeNanos = nowNanos;
+                dead.add(publicKeyOf(node));
+            }
+        });
+        return dead;
+    }
+
+    private static String publicKeyOf(MeshNode node) {
+        return Base64.getEncoder().encodeToString(node.getPublicKey().toByteArray());
     }
 
     private static final class PeerHistory {
@@ -84,17 +83,21 @@ final class PeerReachability {
             handshakeNanos = nowNanos;
         }
 
+        boolean isUnreachable(long nowNanos) {
+            return nowNanos - graceStartNanos >= GRACE_PERIOD.toNanos();
+        }
+
         void update(Counters counters, long nowNanos) {
-            boolean newHandshake = counters.handshake != atLastReceipt.handshake;
+            boolean newHandshake = counters.handshake() != atLastReceipt.handshake();
             if (newHandshake) {
                 handshakeNanos = nowNanos;
             }
-            if (newHandshake || counters.received != atLastReceipt.received) {
+            if (newHandshake || counters.received() != atLastReceipt.received()) {
                 atLastReceipt = counters;
             }
             boolean wasSuspect = suspect;
-            suspect = counters.handshake == 0 || nowNanos - handshakeNanos > MAX_HANDSHAKE_AGE.toNanos()
-                    || counters.sent - atLastReceipt.sent >= MAX_UNACKNOWLEDGED_BYTES;
+            suspect = counters.handshake() == 0 || nowNanos - handshakeNanos > MAX_HANDSHAKE_AGE.toNanos()
+                    || counters.sent() - atLastReceipt.sent() >= MAX_UNACKNOWLEDGED_BYTES;
             if (!suspect || !wasSuspect) {
                 graceStartNanos = nowNanos;
             }

@@ -1,6 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.node.firewall.NftListing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,8 +62,9 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     private long appliedNanos;
     private final AtomicBoolean refreshRequested = new AtomicBoolean();
     private final AtomicInteger repairs = new AtomicInteger();
-    /** True if the last attempt to install the forwarding rules failed. Each refresh makes another one. */
-    private boolean forwardingFailed;
+    /** Why the forwarding rules cannot be installed; empty if they can. Each refresh makes another attempt. */
+    private volatile String forwardingError = "";
+    private volatile boolean hasForwarded;
     private volatile boolean closing;
 
     /** Reports the connectivity of the mesh between nodes. */
@@ -105,6 +107,12 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     public void refresh() {
         refreshRequested.set(true);
         reconciler.trigger();
+    }
+
+    /** Returns the failure that keeps the rules from being repaired. A kernel that could never forward is no fault. */
+    public Optional<String> lastingError() {
+        return reconciler.lastingError()
+                .or(() -> Optional.of(forwardingError).filter(error -> hasForwarded && !error.isEmpty()));
     }
 
     @Override
@@ -155,22 +163,28 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     private void replace(PortFirewall desired) throws IOException, InterruptedException {
         if (desired.forwards().isEmpty()) {
-            run(desired.render());
+            install(desired);
+            forwardingError = "";
             return;
         }
         try {
-            hairpin.create();
+            hairpin.ensure();
             dockerRule.ensure();
-            run(desired.render());
-            forwardingFailed = false;
+            install(desired);
+            hasForwarded = true;
+            forwardingError = "";
         } catch (IOException e) {
-            run(desired.withoutForwards().render()); // If this fails too, forwarding was not the cause.
-            if (!forwardingFailed) {
+            install(desired.withoutForwards()); // If this fails too, forwarding was not the cause.
+            if (forwardingError.isEmpty()) {
+                forwardingError = String.valueOf(e.getMessage());
                 log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
             }
             log.debug("Kernel forwarding to tasks is unavailable", e);
-            forwardingFailed = true;
         }
+    }
+
+    private void install(PortFirewall rules) throws IOException, InterruptedException {
+        run(rules.render() + TableStamp.next().addTo("inet", PortFirewall.TABLE));
     }
 
     private void run(String rules) throws IOException, InterruptedException {
@@ -178,8 +192,8 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     }
 
     /**
-     * True if the rules are due to be reinstalled: the entries that hold clients expire, and a firewall reload flushes
-     * all tables.
+     * True if the rules are due to be reinstalled: the entries that hold clients expire, and other programs may have
+     * changed the tables or the hairpin link.
      */
     private boolean needsRefresh() {
         return refreshRequested.getAndSet(false) || closing
@@ -188,8 +202,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     /** True if the table exists, even if an earlier agent created it. */
     private boolean exists() throws IOException, InterruptedException {
-        return commands.run("nft", "list", "tables", "inet").lines()
-                .anyMatch(("table inet " + PortFirewall.TABLE)::equals);
+        return NftListing.read(commands::run, "list", "tables", "inet").hasTable(PortFirewall.TABLE);
     }
 
     private void deleteTables() throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -16,6 +17,9 @@ final class ReconcileLoop implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ReconcileLoop.class);
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+    /** Fewer failures in a row may be a race with the engine or with a reload of the firewall. */
+    private static final int LASTING_FAILURES = 10;
 
     /** One reconciliation pass. */
     @FunctionalInterface
@@ -29,6 +33,8 @@ final class ReconcileLoop implements AutoCloseable {
     private List<CompletableFuture<Void>> waiters = new ArrayList<>();
     private boolean triggered;
     private volatile String lastError = "";
+    private int failures;
+    private volatile Optional<String> lastingError = Optional.empty();
 
     private ReconcileLoop(String name, Supplier<Duration> resyncInterval, Reconciler reconciler) {
         this.reconciler = reconciler;
@@ -64,6 +70,11 @@ final class ReconcileLoop implements AutoCloseable {
     /** Returns the one-line error of the last pass; empty if that pass succeeded. */
     String lastError() {
         return lastError;
+    }
+
+    /** Returns the error of passes that keep failing. It stays the same until one succeeds. */
+    Optional<String> lastingError() {
+        return lastingError;
     }
 
     private void run() {
@@ -114,6 +125,8 @@ final class ReconcileLoop implements AutoCloseable {
     }
 
     private void recordResult(String error) {
+        failures = error.isEmpty() ? 0 : Math.min(failures + 1, LASTING_FAILURES);
+        lastingError = failures < LASTING_FAILURES ? Optional.empty() : lastingError.or(() -> Optional.of(error));
         if (!error.equals(lastError)) {
             if (error.isEmpty()) {
                 log.info("Network reconciliation recovered");

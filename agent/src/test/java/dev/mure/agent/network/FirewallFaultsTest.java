@@ -164,12 +164,12 @@ class FirewallFaultsTest {
     @Test
     void reportsAFaultAtTheSecondCheckAndItsRepairAtTheFirst() throws Exception {
         NetworkMonitor monitor = new NetworkMonitor(host, "mure-wg", () -> List.of(DEFAULT_BRIDGE));
-        monitor.check(Optional.empty(), List.of());
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
         assertThat(monitor.conditions()).isEmpty();
-        monitor.check(Optional.empty(), List.of());
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
         assertThat(monitor.conditions()).singleElement().matches(HostCondition::hasEngineRulesMissing);
         shell(NFTABLES_BACKEND);
-        monitor.check(Optional.empty(), List.of());
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
         assertThat(monitor.conditions()).isEmpty();
     }
 
@@ -197,12 +197,12 @@ class FirewallFaultsTest {
 
         shell(NFTABLES_BACKEND);
 
-        monitor.check(Optional.empty(), List.of());
-        monitor.check(Optional.empty(), List.of());
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
         assertThat(monitor.conditions()).hasSize(drops ? 1 : 0)
                 .allMatch(found -> found.getDroppingChain().getOutbound());
         shell(ForwardChains.OUTBOUND_REPAIR.replace("iptables", "iptables-nft"));
-        monitor.check(Optional.empty(), List.of());
+        var _ = monitor.check(Optional.empty(), List.of(), 0);
         assertThat(monitor.conditions()).isEmpty();
     }
 

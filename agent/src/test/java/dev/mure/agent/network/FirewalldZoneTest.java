@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link FirewalldZone} against `nft` output recorded with firewalld 2.5. */
+/** Tests {@link FirewalldZone} against excerpts of the table of firewalld 2.5. */
 class FirewalldZoneTest {
 
     private final FakeHost host = new FakeHost();
@@ -15,13 +15,17 @@ class FirewalldZoneTest {
 
     @Test
     void addsInterfacesToTheZoneAgainAfterAReload() throws Exception {
-        host.rules = "table inet firewalld { # progname firewalld\n\tflags owner,persist\n}\n";
+        host.rules = """
+                {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}}]}""";
         zone.addInterfaces();
         assertThat(host.calls).containsExactly("--zone=trusted --change-interface=mure-wg",
                 "--zone=trusted --change-interface=mure-ports");
 
         host.calls.clear();
-        host.rules = "\t\tiifname \"mure-wg\" jump filter_IN_trusted_to_HOST\n";
+        host.rules = """
+                {"nftables": [{"rule": {"expr": [
+                  {"match": {"op": "==", "left": {"meta": {"key": "iifname"}}, "right": "mure-wg"}},
+                  {"jump": {"target": "filter_IN_trusted_to_HOST"}}]}}]}""";
         zone.addInterfaces();
         assertThat(host.calls).containsExactly("--zone=trusted --change-interface=mure-ports");
 

@@ -62,9 +62,9 @@ class HostNetworkStateTest {
 
     @Test
     void meshMtuFitsTheRouteToEveryPeer() throws IOException {
-        assertThat(host().meshMtu(List.of("192.0.2.7"))).isEqualTo(1420);
-        assertThat(host().meshMtu(List.of("192.0.2.7", "198.51.100.3"))).isEqualTo(1320);
-        assertThat(host().meshMtu(List.of("127.0.0.1", "2001:db8::1"))).isEqualTo(1420);
+        assertThat(host().meshMtu(List.of("eth0"))).isEqualTo(1420);
+        assertThat(host().meshMtu(List.of("eth0", "eth1"))).isEqualTo(1320);
+        assertThat(host().meshMtu(List.of("lo"))).isEqualTo(1420);
         assertThat(host().meshMtu(List.of())).isEqualTo(1420);
     }
 

@@ -11,8 +11,12 @@ class KernelEventsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             true  | delete chain ip mure pre
-            false | delete rule ip mure pre handle 9;delete chain ip mure to_1;add chain ip mure pre { type nat }
-            true  | delete chain inet mure_ports again;delete chain ip mure pre;add chain ip mure pre
+            false | delete rule ip mure pre handle 9;delete chain ip mure to_1;add chain ip mure pre { type nat };add chain ip mure NEW
+            false | add chain ip mure NEW;delete rule ip mure pre handle 9
+            true  | delete rule ip mure pre handle 9
+            true  | delete chain ip mure pre;add chain ip mure pre;add chain ip mure installed_00000000_9
+            true  | add chain ip mure NEW;delete chain ip mure NEW;add chain ip mure OLD
+            true  | delete chain inet mure_ports again;delete chain ip mure pre;add chain ip mure NEW
             true  | create chain ip filter DOCKER-USER
             true  | delete rule ip filter DOCKER-USER handle 2
             true  | delete rule inet filter input handle 7
@@ -37,7 +41,8 @@ class KernelEventsTest {
             """)
     void findsWhatNeedsARepair(boolean expected, String lines) {
         KernelEvents events = new KernelEvents();
-        for (String line : lines.split(";", -1)) {
+        String old = TableStamp.next().chain();
+        for (String line : lines.replace("OLD", old).replace("NEW", TableStamp.next().chain()).split(";", -1)) {
             boolean _ = events.add(line);
         }
 

@@ -392,13 +392,17 @@ class NodeNetworksTest {
         TestHost host = lan.host(2);
         await("the notes of DNS responses expire").atMost(TIMEOUT)
                 .until(() -> !host.run("nft", "list", "set", "ip", "mure", "answered").contains("elements"));
-        String rules = host.run("nft", "list", "table", "ip", "mure");
+        String rules = rulesWithoutStamp(host);
         String routes = host.run("ip", "route");
         String _ = host.run("nft", "delete", "table", "ip", "mure");
         String _ = host.run("ip", "link", "del", host.device());
         await().atMost(TIMEOUT).until(() -> host.request("shop2", SHOP1).isPresent());
-        assertThat(host.run("nft", "list", "table", "ip", "mure")).isEqualTo(rules);
+        assertThat(rulesWithoutStamp(host)).isEqualTo(rules);
         assertThat(host.run("ip", "route").lines()).containsExactlyInAnyOrderElementsOf(routes.lines().toList());
+    }
+
+    private static String rulesWithoutStamp(TestHost host) throws Exception {
+        return host.run("nft", "list", "table", "ip", "mure").replaceAll("chain installed_\\w+", "");
     }
 
     @Test

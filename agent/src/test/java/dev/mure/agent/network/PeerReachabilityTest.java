@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.Route;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -52,6 +53,20 @@ class PeerReachabilityTest {
     }
 
     @Test
+    void aPeerIsDeadOncePerLifetimeOfASessionAndStaysUnreachable() {
+        List<Long> deadAt = new ArrayList<>();
+        for (long second = 0; second <= 500; second += 10) {
+            // The link fails at once. Removing the peer resets its counters.
+            String counters = deadAt.isEmpty() ? " 7 100 " + second * 100 : " 0 0 148";
+            assertThat(isReported(PEER, second + counters)).as("after %d s", second).isEqualTo(second >= 30);
+            if (!peers.takeDeadPeers(TimeUnit.SECONDS.toNanos(second)).isEmpty()) {
+                deadAt.add(second);
+            }
+        }
+        assertThat(deadAt).containsExactly(210L, 430L);
+    }
+
+    @Test
     void waitsAgainAfterAKeyChange() {
         assertThat(isReported(PEER, "0 0 0 0")).isFalse();
         assertThat(isReported(PEER.toBuilder().setPublicKey(ByteString.copyFromUtf8("new")).build(), "20 0 0 0"))
@@ -66,6 +81,6 @@ class PeerReachabilityTest {
         long nanos = TimeUnit.SECONDS.toNanos(Long.parseLong(timeAndCounters[0]));
         Mesh mesh = Mesh.newBuilder().addNodes(peer).build();
         List<MeshNode> ready = new NetworkTable(mesh, List.of(routes)).readyNodes();
-        return peers.update(ready, dump.replace(' ', '\t'), nanos).contains("n2");
+        return peers.update(ready, WireGuardDump.parse(dump.replace(' ', '\t')), nanos).contains("n2");
     }
 }

@@ -3,8 +3,6 @@ package dev.mure.node.firewall;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,23 +40,23 @@ public final class Ruleset {
     /** Reads the rules. Omits the elements of named sets other than interfaces, because block lists can be huge. */
     public static Ruleset read(Runner runner) throws IOException, InterruptedException {
         Ruleset ruleset = new Ruleset();
-        JsonArray listing = parse(runner.run("nft", "--json", "--terse", "list", "ruleset"));
-        for (JsonObject table : objects(listing, "table")) {
+        NftListing listing = NftListing.read(runner, "--terse", "list", "ruleset");
+        for (JsonObject table : listing.objects("table")) {
             String family = string(table, "family");
             boolean dormant = String.valueOf(table.get("flags")).contains("dormant");
             if (!dormant && (family.equals("ip") || family.equals("inet"))) {
                 ruleset.activeTables.add(new Table(family, string(table, "name")));
             }
         }
-        for (JsonObject chain : objects(listing, "chain")) {
+        for (JsonObject chain : listing.objects("chain")) {
             if (string(chain, "hook").equals("forward") && ruleset.activeTables.contains(tableOf(chain))) {
                 ruleset.forwardPolicies.put(chainName(chain, "name"), string(chain, "policy"));
             }
         }
-        for (JsonObject rule : objects(listing, "rule")) {
+        for (JsonObject rule : listing.objects("rule")) {
             ruleset.rules.computeIfAbsent(chainName(rule, "chain"), _ -> new ArrayList<>()).add(array(rule, "expr"));
         }
-        for (JsonObject set : objects(listing, "set")) {
+        for (JsonObject set : listing.objects("set")) {
             if (Set.of("ifname", "iface_index").contains(string(set, "type"))) {
                 ruleset.readSet(runner, new SetName(tableOf(set), string(set, "name")));
             }
@@ -67,8 +65,8 @@ public final class Ruleset {
     }
 
     private void readSet(Runner runner, SetName name) throws IOException, InterruptedException {
-        String listing = runner.run("nft", "--json", "list", "set", name.table.family, name.table.name, name.name);
-        for (JsonObject set : objects(parse(listing), "set")) {
+        NftListing listing = NftListing.read(runner, "list", "set", name.table.family, name.table.name, name.name);
+        for (JsonObject set : listing.objects("set")) {
             interfaceSets.put(name, array(set, "elem"));
         }
     }
@@ -110,19 +108,11 @@ public final class Ruleset {
         return Optional.ofNullable(interfaceSets.get(new SetName(new Table(chain.family(), chain.table()), name)));
     }
 
-    private static JsonArray parse(String listing) throws IOException {
-        try {
-            return array(JsonParser.parseString(listing), "nftables");
-        } catch (JsonParseException e) {
-            throw new IOException("can't parse the output of `nft`", e);
-        }
-    }
-
     private static Table tableOf(JsonObject object) {
         return new Table(string(object, "family"), string(object, "table"));
     }
 
-    private static ChainName chainName(JsonObject object, String key) {
+    static ChainName chainName(JsonObject object, String key) {
         return new ChainName(string(object, "family"), string(object, "table"), string(object, key));
     }
 

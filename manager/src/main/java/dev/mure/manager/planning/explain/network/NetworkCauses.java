@@ -52,11 +52,16 @@ public final class NetworkCauses {
                 .toList();
         List<Node> flushed = new ArrayList<>();
         List<Node> noOutbound = new ArrayList<>();
+        List<Cause> ofOneNode = new ArrayList<>();
         Map<ChainName, List<Node>> dropping = new LinkedHashMap<>();
         for (Node node : reporters) {
             for (HostCondition condition : node.getDescription().getConditionsList()) {
                 if (condition.hasEngineRulesMissing()) {
                     flushed.add(node);
+                } else if (condition.hasNetworkSetupFails()) {
+                    ofOneNode.add(setupFails(node, condition.getNetworkSetupFails().getError()));
+                } else if (condition.hasFullConntrackTable()) {
+                    ofOneNode.add(conntrackFull(node, condition.getFullConntrackTable().getMaxEntries()));
                 } else if (condition.getDroppingChain().getOutbound()) {
                     noOutbound.add(node);
                 } else if (condition.hasDroppingChain()) {
@@ -66,7 +71,7 @@ public final class NetworkCauses {
                 }
             }
         }
-        List<Cause> faults = new ArrayList<>();
+        List<Cause> faults = new ArrayList<>(ofOneNode);
         Map<Node, Set<Node>> links = brokenLinks(reporters);
         Map<Node, Set<Node>> tunnels = brokenTunnels(reporters);
         Set<Node> mixed = removeLinksBetweenFamilies(List.of(links, tunnels));
@@ -191,7 +196,8 @@ public final class NetworkCauses {
         return new Cause(ProblemKind.UDP_BLOCKED, Urgency.URGENCY_BROKEN,
                 ports(nodes, "udp") + " is blocked " + where + ": their tasks can't reach each other",
                 () -> new Advice("open " + ports(nodes, "udp")
-                        + " between these nodes, in their firewalls and in your provider's; the manual has rules",
+                        + " between these nodes, in their firewalls and in your provider's; the manual has rules."
+                        + " After a clock was set back, the link recovers by itself within four minutes",
                         "mure help security"))
                 .addDetails(() -> links.stream()
                         .map(link -> "no WireGuard handshake between " + withAddress(link.node()) + " and "
@@ -230,6 +236,22 @@ public final class NetworkCauses {
                         + ": tasks there can't connect to the outside, and new ones may fail",
                 () -> restartEngine(names(nodes)))
                 .addDetails(() -> List.of(detail));
+    }
+
+    private static Cause setupFails(Node node, String error) {
+        return new Cause(ProblemKind.NETWORK_SETUP_FAILS, Urgency.URGENCY_BROKEN,
+                "the agent of " + node.getName() + " can't set up its networks or published ports: " + error,
+                () -> new Advice("on " + node.getName() + ", remove the cause; the agent keeps trying", "mure doctor"))
+                .setKey(ProblemKind.NETWORK_SETUP_FAILS.code() + '/' + node.getId());
+    }
+
+    private static Cause conntrackFull(Node node, long maxEntries) {
+        return new Cause(ProblemKind.CONNTRACK_FULL, Urgency.URGENCY_BROKEN,
+                "the kernel's table of " + maxEntries + " connections is nearly full on " + node.getName()
+                        + ": beyond that, it drops new connections",
+                () -> new Advice("on " + node.getName() + ", enlarge the table, and save the setting in /etc/sysctl.d",
+                        "sysctl -w net.netfilter.nf_conntrack_max=" + 2 * maxEntries))
+                .setKey(ProblemKind.CONNTRACK_FULL.code() + '/' + node.getId());
     }
 
     /** A foreign forward chain drops the traffic of overlay networks. */

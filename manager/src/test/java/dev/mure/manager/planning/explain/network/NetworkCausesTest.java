@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.explain.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mure.manager.api.peer.AgentReport;
 import dev.mure.manager.planning.Scenario;
@@ -102,6 +103,20 @@ class NetworkCausesTest {
 
         cluster.reportConditions("n1").reportConditions("n2").reportConditions("n3");
         assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void reportsAFailingRepairAndAFullTableOfConnections() {
+        cluster.reportConditions("n1", HostCondition.newBuilder()
+                .setNetworkSetupFails(HostCondition.NetworkSetupFails.newBuilder().setError("nft: no memory")).build());
+        cluster.reportConditions("n2", HostCondition.newBuilder()
+                .setFullConntrackTable(HostCondition.FullConntrackTable.newBuilder().setMaxEntries(8192)).build());
+
+        assertThat(explain()).extracting(Explanation::getCause, Explanation::getCommand).containsExactlyInAnyOrder(
+                tuple("network-setup-fails", "mure doctor"),
+                tuple("conntrack-full", "sysctl -w net.netfilter.nf_conntrack_max=16384"));
+        assertThat(explain()).extracting(Explanation::getSummary)
+                .contains("the agent of n1 can't set up its networks or published ports: nft: no memory");
     }
 
     @Test

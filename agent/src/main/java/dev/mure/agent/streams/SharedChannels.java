@@ -1,8 +1,11 @@
 package dev.mure.agent.streams;
 
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -13,10 +16,23 @@ public final class SharedChannels {
 
     private static final class Entry {
         private final ManagedChannel channel;
+        private final Set<Runnable> disconnectListeners = ConcurrentHashMap.newKeySet();
         private int references;
 
         Entry(ManagedChannel channel) {
             this.channel = channel;
+            watch(channel.getState(false));
+        }
+
+        private void watch(ConnectivityState state) {
+            if (state != ConnectivityState.SHUTDOWN) {
+                channel.notifyWhenStateChanged(state, () -> {
+                    if (state == ConnectivityState.READY) {
+                        disconnectListeners.forEach(Runnable::run);
+                    }
+                    watch(channel.getState(false));
+                });
+            }
         }
     }
 
@@ -35,10 +51,21 @@ public final class SharedChannels {
         }
     }
 
-    public synchronized Lease lease(String manager) {
+    public Lease lease(String manager) {
+        return lease(manager, () -> {});
+    }
+
+    /**
+     * @param onDisconnect called if the connection is lost. gRPC reports that to a call only behind its unread input
+     */
+    synchronized Lease lease(String manager, Runnable onDisconnect) {
         Entry entry = channels.computeIfAbsent(manager, _ -> new Entry(dial.apply(manager)));
         entry.references++;
-        return new Lease(entry.channel, () -> release(manager, entry));
+        entry.disconnectListeners.add(onDisconnect);
+        return new Lease(entry.channel, () -> {
+            entry.disconnectListeners.remove(onDisconnect);
+            release(manager, entry);
+        });
     }
 
     private synchronized void release(String manager, Entry entry) {

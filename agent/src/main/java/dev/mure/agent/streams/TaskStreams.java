@@ -53,20 +53,23 @@ public final class TaskStreams implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
     /** The number of streams that may buffer megabytes of input, and of those that may send large messages. */
     public static final int MAX_BULK_STREAMS = 8;
-    /** Each stream uses up to four threads and some buffers. */
+    /** As many as a manager allows on one connection. Each stream uses up to four threads and some buffers. */
     private static final int MAX_STREAMS = 1_000;
 
     private final ContainerRuntime runtime;
     private final Supplier<NodeScope> scope;
-    private final SharedChannels channels;
+    private final Pool logStreams;
+    private final Pool otherStreams;
     private final Optional<SavedLogs> savedLogs;
-    private final Semaphore permits = new Semaphore(MAX_STREAMS);
     private final Semaphore largeInputWindows = new Semaphore(MAX_BULK_STREAMS);
     private final Semaphore largeOutputChunks = new Semaphore(MAX_BULK_STREAMS);
     /** The connections to ports, by the ids of their streams. */
     private final Map<String, PortConnection> connections = new ConcurrentHashMap<>();
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
+
+    /** Streams with their own limit and connections, so that followed logs cannot lock an operator out. */
+    private record Pool(String name, Semaphore permits, SharedChannels channels) {}
 
     /** Creates an instance for a node that saves no logs. */
     public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial) {
@@ -84,7 +87,9 @@ public final class TaskStreams implements AutoCloseable {
         this.runtime = runtime;
         this.savedLogs = savedLogs;
         this.scope = scope;
-        this.channels = new SharedChannels(dial);
+        this.logStreams = new Pool("logs", new Semaphore(MAX_STREAMS), new SharedChannels(dial));
+        this.otherStreams =
+                new Pool("commands and forwarded connections", new Semaphore(MAX_STREAMS), new SharedChannels(dial));
     }
 
     /** Kills the exec commands that an earlier agent of this node left behind when it was killed. */
@@ -133,9 +138,10 @@ public final class TaskStreams implements AutoCloseable {
 
     private void open(OpenStream request, HandlerFactory factory)
             throws ContainerRuntimeException, InterruptedException {
-        if (!permits.tryAcquire()) {
+        Pool pool = request.hasLog() ? logStreams : otherStreams;
+        if (!pool.permits().tryAcquire()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "this node has " + MAX_STREAMS + " open streams: close some");
+                    "this node already serves " + MAX_STREAMS + " " + pool.name() + ": end some");
         }
         boolean started = false;
         try {
@@ -143,9 +149,9 @@ public final class TaskStreams implements AutoCloseable {
             try {
                 executor.execute(() -> {
                     try (handler) {
-                        serve(request, handler);
+                        serve(request, handler, pool.channels());
                     } finally {
-                        permits.release();
+                        pool.permits().release();
                     }
                 });
             } catch (RejectedExecutionException e) {
@@ -155,7 +161,7 @@ public final class TaskStreams implements AutoCloseable {
             started = true;
         } finally {
             if (!started) {
-                permits.release();
+                pool.permits().release();
             }
         }
     }
@@ -229,8 +235,9 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private void serve(OpenStream request, StreamHandler handler) {
-        try (SharedChannels.Lease lease = channels.lease(request.getManagerAddress())) {
+    private void serve(OpenStream request, StreamHandler handler, SharedChannels channels) {
+        try (SharedChannels.Lease lease =
+                channels.lease(request.getManagerAddress(), () -> abortConnection(request.getStreamId()))) {
             var stub = DispatchGrpc.newBlockingV2Stub(lease.channel());
             // One client that follows the logs of many tasks would hold all of the manager's large windows.
             serve(request, handler,

@@ -2,8 +2,10 @@ package dev.mure.agent.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NodeScope;
@@ -12,6 +14,7 @@ import dev.mure.node.ChunkSize;
 import dev.mure.node.InputWindow;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.LogPart;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -57,6 +60,47 @@ class TaskStreamsTest {
                 connection.setSoTimeout(60_000);
                 assertThat(connection.getInputStream().read()).isEqualTo(-1);
             }
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void logsLeaveRoomForCommands() throws Exception {
+        Manager manager = new Manager();
+        String address = InProcessServerBuilder.generateName();
+        Server server = InProcessServerBuilder.forName(address).addService(manager).build().start();
+        try (TaskStreams streams = new TaskStreams(new FakeRuntime(), () -> new NodeScope("cluster", "node"),
+                name -> InProcessChannelBuilder.forName(name).build())) {
+            // A stream stays open until the manager ends it.
+            OpenStream log =
+                    OpenStream.newBuilder().setManagerAddress(address).setLog(LogPart.getDefaultInstance()).build();
+            for (int i = 0; i < 1_000; i++) {
+                streams.open(log);
+            }
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> streams.open(log))
+                    .withMessage("this node already serves 1000 logs: end some");
+
+            OpenStream.Builder run = OpenStream.newBuilder().setStreamId("command").setManagerAddress(address);
+            run.getRunBuilder();
+            streams.openRun(run.build(), new SlowReader(0));
+
+            await().until(() -> manager.received.stream().anyMatch(message -> message.getStreamId().equals("command")));
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void closesAConnectionThatTheTaskDoesNotReadOnceTheManagerIsLost() throws Exception {
+        try (ForwardedPort port = new ForwardedPort(); Socket task = port.connect()) {
+            port.manager.input.get()
+                    .onNext(TaskInput.newBuilder().setData(ByteString.copyFrom(new byte[64 << 20])).build());
+            await().until(() -> task.getInputStream().available() > 0);
+
+            port.server.shutdownNow();
+
+            assertThat(port.channel.awaitTermination(50, TimeUnit.SECONDS)).as("the stream has ended").isTrue();
         }
     }
 

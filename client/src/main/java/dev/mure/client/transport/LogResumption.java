@@ -21,6 +21,7 @@ public final class LogResumption {
     private final Map<String, LogPosition> positions = new LinkedHashMap<>();
     private final Set<String> sources = new HashSet<>();
     private final Set<String> problems = new HashSet<>();
+    private boolean failed;
 
     public LogResumption(ReadLogsRequest request) {
         this.request = request;
@@ -29,6 +30,7 @@ public final class LogResumption {
 
     /** Records a response, and returns false if an earlier stream has already delivered it. */
     public boolean advance(ReadLogsResponse response) {
+        failed |= response.getFailed();
         if (response.hasSource()) {
             return sources.add(response.getSource().getTaskId());
         }
@@ -44,6 +46,11 @@ public final class LogResumption {
                     LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build());
         }
         return true;
+    }
+
+    /** True if a connected node has refused to read a log, or if no task's log could be read. */
+    public boolean hasFailed() {
+        return failed;
     }
 
     /** Returns the request for the rest of the log. */

@@ -279,7 +279,7 @@ class TaskStreamsIT {
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "web", "redis:3.0.6").succeeded();
 
-        RunningCli client = startLongCommand(mure, "100001");
+        RunningCli client = startLongCommand(mure, "web", "100001");
         client.kill();
         awaitProcessesGone("100001");
 
@@ -291,26 +291,45 @@ class TaskStreamsIT {
         blocked.kill();
         awaitProcessesGone("100007");
 
-        RunningCli throughKilledManager = startLongCommand(mure, "100002");
+        RunningCli throughKilledManager = startLongCommand(mure, "web", "100002");
         ManagerNode manager = cluster.managers().getFirst();
         manager.process().kill();
         awaitProcessesGone("100002");
         CliResult lost = throughKilledManager.await(TIMEOUT);
         assertThat(lost.exitCode()).isEqualTo(4);
-        assertThat(lost.err()).startsWith("mure: the connection to the command was lost, which terminated it");
+        assertThat(lost.err())
+                .startsWith("mure: the connection to the command was lost, and its agent may take 30 s to end it");
         manager.process().start();
 
-        RunningCli throughKilledAgent = startLongCommand(mure, "100003");
+        RunningCli throughKilledAgent = startLongCommand(mure, "web", "100003");
         cluster.agents().forEach(MureProcess::kill);
         throughKilledAgent.await(TIMEOUT);
         cluster.agents().forEach(MureProcess::start);
         awaitProcessesGone("100003");
     }
 
+    @Test
+    void execEndsAlthoughItsManagerHangs() {
+        ClusterHarness cluster = SHARED.get();
+        MureCli mure = cluster.cli();
+        mure.run("service", "create", "--name", "quiet", "redis:3.0.6").succeeded();
+        RunningCli command = startLongCommand(mure, "quiet", "100008");
+        MureProcess manager = cluster.managers().getFirst().process();
+
+        manager.pause();
+        try {
+            await("the command's processes are gone").atMost(Duration.ofSeconds(30))
+                    .until(() -> countProcesses("100008") == 0);
+            assertThat(command.await(TIMEOUT).exitCode()).isEqualTo(4);
+        } finally {
+            manager.resume();
+        }
+    }
+
     /** Starts a command that would run for about a day and spawns a child process. */
-    private static RunningCli startLongCommand(MureCli mure, String seconds) {
-        awaitExecReady(mure, "web");
-        RunningCli command = mure.start("exec", "web.1", "sh", "-c", "sleep " + seconds + " & sleep " + seconds);
+    private static RunningCli startLongCommand(MureCli mure, String service, String seconds) {
+        awaitExecReady(mure, service);
+        RunningCli command = mure.start("exec", service + ".1", "sh", "-c", "sleep " + seconds + " & sleep " + seconds);
         await().atMost(TIMEOUT).until(() -> countProcesses(seconds) == 2);
         return command;
     }

@@ -150,6 +150,9 @@ class DockerNetworksIT {
                         + " redis:3.0.6 /usr/bin/redis-cli --version")
                 .succeeded();
         assertThat(manager.type("docker service logs mute").exitCode()).as("a log that cannot be read").isOne();
+        assertThat(manager.type("mure service logs mute").exitCode()).as("no task has a log").isOne();
+        manager.type("mure service update --log-driver json-file mute").succeeded();
+        assertThat(manager.type("mure service logs mute").succeeded()).contains("redis-cli");
         manager.type("mure service rm gone mute").succeeded();
     }
 

@@ -127,7 +127,7 @@ final class CommandSession {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the command terminated without an exit code");
         } catch (IOException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
-                    "the connection to the command was lost, which terminated it: " + e.getMessage());
+                    "the connection to the command was lost, and its agent may take 30 s to end it: " + e.getMessage());
         }
     }
 

@@ -98,7 +98,7 @@ public final class ServiceLogs implements Command {
         }, warning -> print(ReadLogsResponse.newBuilder().setTrouble(warning).build(), printer, invocation),
                 printer::flush);
         printer.endLine();
-        return ExitCode.OK;
+        return resumption.hasFailed() ? ExitCode.FAILURE : ExitCode.OK;
     }
 
     private static LogRange range(Flags flags, Instant now) {

@@ -73,7 +73,7 @@ final class ExecSessions {
                     : Map.of("data", Base64.getEncoder().encodeToString(output.getData().toByteArray())));
         } catch (IOException e) {
             throw new ControlApiException(Code.UNAVAILABLE,
-                    "the connection to the command was lost, which terminated it: " + e.getMessage());
+                    "the connection to the command was lost, and its agent may take 30 s to end it: " + e.getMessage());
         }
     }
 

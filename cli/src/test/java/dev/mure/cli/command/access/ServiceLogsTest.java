@@ -73,6 +73,20 @@ class ServiceLogsTest extends TestWithManager {
     }
 
     @Test
+    void onlyAFailedReadExitsWithOne() {
+        ReadLogsResponse trouble = ReadLogsResponse.newBuilder().setTrouble("something is missing").build();
+        ReadLogsResponse failed = ReadLogsResponse.newBuilder().setFailed(true).build();
+        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, trouble, line(FIRST, 1, "one\n")), "{}"));
+        assertThat(mure("service", "logs", "--raw", "redis"))
+                .isEqualTo(new CliRun(ExitCode.OK, "one\n", "mure: something is missing\n"));
+
+        manager.respond("ReadLogs",
+                StubHttpManager.stream(List.of(FIRST, trouble, failed, line(FIRST, 1, "one\n")), "{}"));
+        assertThat(mure("service", "logs", "--raw", "redis"))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "one\n", "mure: something is missing\n"));
+    }
+
+    @Test
     void joinsChunksOfOneLine() {
         manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, SECOND, line(FIRST, 1, "a long "),
                 line(FIRST, 1, "line\n"), line(FIRST, 2, "cut"), line(SECOND, 2, "off\n")), "{}"));

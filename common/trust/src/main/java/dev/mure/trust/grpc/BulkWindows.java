@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -46,6 +47,11 @@ public final class BulkWindows {
     /** By default, the sender would get no credit until half of the window has been read. */
     private static final float UPDATE_RATIO = 31f / 32;
 
+    /** The silence before a ping, which is the shortest that gRPC allows. */
+    private static final int KEEPALIVE_SECONDS = 10;
+    /** A command survives a shorter stall of its manager, and must end within 30 s of a longer one. */
+    private static final int PING_TIMEOUT_SECONDS = 15;
+
     private final Semaphore available;
 
     public BulkWindows(int count) {
@@ -57,14 +63,15 @@ public final class BulkWindows {
         handler.decoder().frameListener(new Listener(handler, eligible));
     }
 
-    /** Opens a channel to a manager, and offers large windows to all its calls. */
+    /** Opens a channel to a manager, and offers large windows to all its calls. They end if the manager hangs. */
     public ManagedChannel dial(String address, SslContext sslContext) {
         NettyChannelBuilder builder = ManagerConnection.channelBuilder(address, sslContext);
         InternalProtocolNegotiator.ClientFactory tls =
                 InternalNettyChannelCredentials.toNegotiator(NettySslContextChannelCredentials.create(sslContext));
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder,
                 () -> new ClientNegotiator(tls.newNegotiator(), this));
-        return builder.flowControlWindow(SMALL_BYTES).build();
+        return builder.flowControlWindow(SMALL_BYTES).keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS).build();
     }
 
     private record ClientNegotiator(ProtocolNegotiator tls, BulkWindows windows) implements ProtocolNegotiator {

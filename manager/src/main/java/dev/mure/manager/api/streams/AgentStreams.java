@@ -45,6 +45,8 @@ public final class AgentStreams {
     private final IdSource ids;
     private final Map<String, PendingStream> pendingStreams = new ConcurrentHashMap<>();
 
+    private final StreamMemory memory = StreamMemory.ofThisProcess();
+
     private record PendingStream(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
 
     /**
@@ -55,6 +57,11 @@ public final class AgentStreams {
         this.state = state;
         this.agents = agents;
         this.ids = ids;
+    }
+
+    /** Returns the bound that the streams of all clients share. */
+    StreamMemory memory() {
+        return memory;
     }
 
     /**

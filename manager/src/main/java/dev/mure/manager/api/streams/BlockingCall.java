@@ -29,6 +29,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     private final Semaphore wakeups = new Semaphore(0);
     private final CompletableFuture<Void> cancellation = new CompletableFuture<>();
     private volatile boolean ended;
+    private volatile boolean failed;
 
     private BlockingCall(ServerCallStreamObserver<O> out) {
         this.out = out;
@@ -61,8 +62,9 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         var _ = cancellation.thenRun(() -> other.fail(cancelled()));
     }
 
-    boolean isCancelled() {
-        return out.isCancelled();
+    /** True if the peer has cancelled the call, or this side has failed it. */
+    boolean isAborted() {
+        return failed || out.isCancelled();
     }
 
     /** Returns the next message; empty when the peer has half-closed. */
@@ -141,6 +143,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
 
     /** Fails the call, unless it has already ended. */
     public void fail(Throwable cause) {
+        failed = true;
         end(() -> out.onError(cause));
     }
 

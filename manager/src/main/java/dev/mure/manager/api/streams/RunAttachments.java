@@ -55,7 +55,7 @@ public final class RunAttachments {
                 Task task = awaitStartable(start);
                 log.info("{} runs {} in task {}", caller.describe(), executableOf(start.getCommand()),
                         TaskName.of(state.current(), task));
-                TaskCommands.relay(client, AttachRunRequest::getInput, open(task, start.getCommand()));
+                TaskCommands.relay(client, AttachRunRequest::getInput, open(task, start.getCommand()), agents.memory());
                 client.complete();
                 log.info("{} is done in task {}", caller.describe(), task.getId());
             } catch (StatusException e) {

@@ -87,9 +87,9 @@ public final class TaskCommands {
                         request.target);
                 BlockingCall<AgentStreamMessage, TaskInput> agent = agents.openWhenConnected(task, request.stream);
                 try {
-                    relay(client, input, agent);
+                    relay(client, input, agent, agents.memory());
                 } finally {
-                    if (request.stream.hasPort() && client.isCancelled()) {
+                    if (request.stream.hasPort() && client.isAborted()) {
                         agents.abortConnection(task, request.stream.getStreamId());
                     }
                 }
@@ -107,16 +107,24 @@ public final class TaskCommands {
     }
 
     static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
-            BlockingCall<AgentStreamMessage, TaskInput> agent) throws StatusException, InterruptedException {
+            BlockingCall<AgentStreamMessage, TaskInput> agent, StreamMemory memory)
+            throws StatusException, InterruptedException {
         client.propagateCancellationTo(agent);
-        Thread inputThread = Thread.ofVirtual().name("task-input").start(() -> forwardInput(client, input, agent));
-        try {
+        StreamMemory.Client share = memory.newClient(error -> {
+            client.fail(error);
+            agent.fail(error);
+        });
+        Thread inputThread =
+                Thread.ofVirtual().name("task-input").start(() -> forwardInput(client, input, agent, share));
+        try (var _ = share.holdStream()) {
             for (Optional<AgentStreamMessage> next = agent.read(); next.isPresent(); next = agent.read()) {
                 TaskOutput output = next.get().getOutput();
                 if (output.hasTrouble()) {
                     throw Status.FAILED_PRECONDITION.withDescription(output.getTrouble()).asException();
                 }
-                client.write(output);
+                try (var _ = share.holdMessage(output)) {
+                    client.write(output);
+                }
                 if (output.hasExitCode()) {
                     break;
                 }
@@ -131,10 +139,13 @@ public final class TaskCommands {
     }
 
     private static <Q> void forwardInput(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
-            BlockingCall<AgentStreamMessage, TaskInput> agent) {
+            BlockingCall<AgentStreamMessage, TaskInput> agent, StreamMemory.Client share) {
         try {
             for (Optional<Q> next = client.read(); next.isPresent(); next = client.read()) {
-                agent.write(input.apply(next.get()));
+                TaskInput message = input.apply(next.get());
+                try (var _ = share.holdMessage(message)) {
+                    agent.write(message);
+                }
             }
         } catch (StatusException e) {
             // The client has disconnected, so end the command or connection that it started.

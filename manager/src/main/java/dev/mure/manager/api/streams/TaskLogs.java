@@ -22,6 +22,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
+import dev.mure.v1.TaskState;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
@@ -45,6 +46,7 @@ public final class TaskLogs {
 
     private static final Duration FIRST_LINE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final ReadLogsResponse FAILED = ReadLogsResponse.newBuilder().setFailed(true).build();
 
     private final AppliedState state;
     private final AgentStreams agents;
@@ -68,7 +70,7 @@ public final class TaskLogs {
         }
         StreamThread.start("logs", () -> {
             try {
-                new Reader(selection).send(client);
+                new Reader(selection, agents.memory().newClient(client::fail)).send(client);
             } finally {
                 readerPermits.release();
             }
@@ -86,7 +88,12 @@ public final class TaskLogs {
         private final Set<String> addedTaskIds = new HashSet<>();
         private final Set<String> reportedProblems = new HashSet<>();
 
-        Reader(LogSelection selection) {
+        private final StreamMemory.Client memory;
+        private volatile boolean hasReadTask;
+        private volatile boolean hasMissedTask;
+
+        Reader(LogSelection selection, StreamMemory.Client memory) {
+            this.memory = memory;
             this.selection = selection;
             this.range = selection.request().getRange();
             this.received = selection.request().getReceivedList().stream()
@@ -101,6 +108,9 @@ public final class TaskLogs {
                     threads.execute(() -> stopOnDisconnect(client));
                     for (Optional<ReadLogsResponse> next = merger.take(); next.isPresent(); next = merger.take()) {
                         client.write(next.get());
+                    }
+                    if (hasMissedTask && !hasReadTask) {
+                        client.write(FAILED);
                     }
                     client.complete();
                 } catch (StatusException e) {
@@ -182,13 +192,17 @@ public final class TaskLogs {
 
         private void streamLog(Task task) {
             Optional<LogPosition> position = Optional.ofNullable(received.get(task.getId()));
-            try {
+            try (var _ = memory.holdStream()) {
                 while (true) {
                     try {
                         streamLog(task, position);
+                        hasReadTask = true;
                         break;
                     } catch (StreamBrokenException e) {
                         position = e.position;
+                        if (position.isPresent()) {
+                            hasReadTask = true;
+                        }
                         if (selection.isSearch() && !e.permanent && grace.awaitRetry(task.getNodeId())) {
                             merger.put(task.getId(), LogLines.getDefaultInstance()); // Keeps the merge waiting.
                             continue;
@@ -235,7 +249,9 @@ public final class TaskLogs {
                         for (LogLines lines : window.isPresent()
                                 ? window.get().next(output.getLog())
                                 : List.of(output.getLog())) {
-                            merger.put(task.getId(), lines);
+                            try (var _ = memory.holdMessage(lines)) {
+                                merger.put(task.getId(), lines);
+                            }
                             Optional<LogPosition> last = lastPosition(lines);
                             position = last.isPresent() ? last : position;
                         }
@@ -277,6 +293,18 @@ public final class TaskLogs {
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
                     : SavedLogListing.unreachable(node, leader);
             reportProblem(message, noContainer);
+            hasMissedTask = true;
+            if (taskSpecific && !noContainer && shouldHaveLog(snapshot, task)) {
+                merger.addNotice(FAILED);
+            }
+        }
+
+        /** An engine also refuses the log of a container that it is removing, or whose logging is switched off. */
+        private static boolean shouldHaveLog(ClusterState state, Task task) {
+            return state.task(task.getId())
+                    .filter(found -> found.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
+                    .flatMap(found -> state.revision(found.getServiceId(), found.getRevision()))
+                    .filter(revision -> !revision.getTask().getLogDriver().getName().equals("none")).isPresent();
         }
 
         private void reportProblem(String problem) {

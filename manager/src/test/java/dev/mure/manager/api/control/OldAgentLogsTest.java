@@ -7,6 +7,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.ReadLogsRequest;
+import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import io.grpc.Status;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 class OldAgentLogsTest extends SampleServicesFixture {
 
     private final AtomicInteger queries = new AtomicInteger();
+    private final List<ReadLogsResponse> responses = new ArrayList<>();
 
     @BeforeEach
     void addOldAgent() {
@@ -35,10 +37,9 @@ class OldAgentLogsTest extends SampleServicesFixture {
     }
 
     private List<String> problems(LogRange.Builder range) {
-        List<String> problems = new ArrayList<>();
         control.readLogs(ReadLogsRequest.newBuilder().setTarget("web").setRange(range).build())
-                .forEachRemaining(response -> problems.add(response.getTrouble()));
-        return problems.stream().filter(problem -> !problem.isEmpty()).toList();
+                .forEachRemaining(responses::add);
+        return responses.stream().map(ReadLogsResponse::getTrouble).filter(problem -> !problem.isEmpty()).toList();
     }
 
     @Test
@@ -49,6 +50,13 @@ class OldAgentLogsTest extends SampleServicesFixture {
 
         assertThat(problems(LogRange.newBuilder())).singleElement().asString().endsWith("@old: the agent is too old");
         assertThat(queries).hasValue(1);
+        assertThat(responses).anyMatch(ReadLogsResponse::getFailed);
+    }
+
+    @Test
+    void aServiceWithoutTasksIsReadWithoutFailure() {
+        assertThat(problems(LogRange.newBuilder())).isEmpty();
+        assertThat(responses).noneMatch(ReadLogsResponse::getFailed);
     }
 
     @Test

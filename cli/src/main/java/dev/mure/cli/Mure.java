@@ -14,6 +14,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.docker.text.NameSuggestion;
 import dev.mure.features.MureVersion;
+import dev.mure.node.UserLocale;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,7 +40,7 @@ public final class Mure {
 
     /** Runs one command and exits with its exit code. */
     public static void main(String[] arguments) {
-        ExitCode exitCode = new Mure(CliEnvironment.ofThisProcess(System.getenv())).run(arguments);
+        ExitCode exitCode = new Mure(CliEnvironment.ofThisProcess(UserLocale.environment())).run(arguments);
         if (exitCode == ExitCode.OK) {
             // No System.exit: a training run for the AOT cache must exit normally.
             return;
@@ -75,6 +76,7 @@ public final class Mure {
         CommandTree tree = CommandTree.forArguments(arguments);
         CommandSpec command = tree.root().getCommandSpec();
         try {
+            requireUtf8(arguments);
             if (!arguments.isEmpty() && DaemonCommand.named(arguments.getFirst()) != null
                     && !arguments.contains("--help")) {
                 throw new CliUsageException(
@@ -94,6 +96,16 @@ public final class Mure {
             environment.err().append("mure: this is a bug in Mure, please report it: ");
             e.printStackTrace(environment.err());
             return ExitCode.BUG;
+        }
+    }
+
+    /** The JVM has replaced invalid bytes. The argument is not shown, because it may be a password. */
+    private static void requireUtf8(List<String> arguments) {
+        for (int i = 0; i < arguments.size(); i++) {
+            if (arguments.get(i).indexOf('\uFFFD') >= 0) {
+                throw new CliUsageException(
+                        "argument " + (i + 1) + " is not UTF-8: switch the terminal or the script to that encoding");
+            }
         }
     }
 

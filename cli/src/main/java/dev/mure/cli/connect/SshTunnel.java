@@ -6,6 +6,7 @@ import dev.mure.client.transport.HttpTarget;
 import dev.mure.client.transport.UnreachableException;
 import dev.mure.node.CommandResult;
 import dev.mure.node.ShellQuoting;
+import dev.mure.node.UserLocale;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -129,7 +130,7 @@ public final class SshTunnel {
                 + " else echo %s; exec cat; fi'")
                 .formatted(address.socket(), address.socket().getParent(), FORBIDDEN, LOGGED_IN));
         // Hints such as "touch your security key" go to standard error.
-        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        return UserLocale.start(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT));
     }
 
     /** Returns the user's settings for the host, by lower-case keyword. */

@@ -43,7 +43,7 @@ public record CommandResult(int exitCode, String output, String errors) {
     public static CommandResult run(ProcessBuilder command, String input, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
         Deadline deadline = Deadline.after(timeout);
-        Process process = command.start();
+        Process process = UserLocale.start(command);
         try {
             // Reading or writing a pipe has no timeout and cannot be interrupted.
             Future<String> output = readAsync(process.getInputStream());

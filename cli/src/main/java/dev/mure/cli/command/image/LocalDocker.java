@@ -5,6 +5,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.node.CommandResult;
+import dev.mure.node.UserLocale;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -55,7 +56,7 @@ final class LocalDocker {
         // Attestations are not sent to the cluster, so they need not be created.
         command.environment().putIfAbsent("BUILDX_NO_DEFAULT_ATTESTATIONS", "1");
         try {
-            Process process = command.start();
+            Process process = UserLocale.start(command);
             try (InterruptHooks.Registration _ = environment.interrupts().register(process::destroy)) {
                 writeInput(process, input);
                 // The legacy builder reports its progress on standard output.
@@ -107,7 +108,7 @@ final class LocalDocker {
         try {
             Process process;
             try {
-                process = command(List.of("save", "--", image)).redirectOutput(file.toFile()).start();
+                process = UserLocale.start(command(List.of("save", "--", image)).redirectOutput(file.toFile()));
             } finally {
                 Files.delete(file);
             }

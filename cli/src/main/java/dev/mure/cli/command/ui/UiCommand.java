@@ -7,6 +7,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.UserLocale;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import java.io.IOException;
@@ -70,8 +71,10 @@ public final class UiCommand implements Command {
             return false;
         }
         try {
-            new ProcessBuilder(opener == null ? "xdg-open" : opener, address).redirectOutput(Redirect.DISCARD)
-                    .redirectError(Redirect.DISCARD).start().getOutputStream().close();
+            UserLocale.start(
+                    new ProcessBuilder(opener == null ? "xdg-open" : opener, address).redirectOutput(Redirect.DISCARD)
+                            .redirectError(Redirect.DISCARD))
+                    .getOutputStream().close();
             return true;
         } catch (IOException e) {
             return false;

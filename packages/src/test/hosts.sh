@@ -163,3 +163,36 @@ nat() {
     on 2 'ip address del 203.0.113.2/32 dev lo; sed -i "s/ --advertise [^ ]*//" /etc/mure/agent.env; systemctl restart mure-agent'
     await 1 "$address" '192.168.2.2:7373'
 }
+
+host_restarts() {
+    local task ping_socket
+    install_with_engine 1
+    on 1 'mure swarm init'
+    create_peers 1
+    await_peer 1 1
+
+    step "a task keeps its Docker socket when the socket's unit is stopped and started"
+    on 1 'mure service create --quiet --name tool --update-monitor 1s --mount type=bind,source=/var/run/docker.sock,target=/run/docker.sock \
+        --mount type=bind,source=/usr,target=/usr,readonly --mount type=bind,source=/usr/lib,target=/lib,readonly busybox sleep 1000'
+    task=$(on 1 'docker ps -q -f name=tool')
+    ping_socket="docker exec $task /usr/bin/curl -sS -m 10 --unix-socket /run/docker.sock http://docker/services"
+    await 1 "$ping_socket" '"Name": ?"tool"' >/dev/null
+    for _ in 1 2; do
+        on 1 'systemctl stop mure-agent.socket mure-agent; systemctl start mure-agent'
+        await 1 "$ping_socket" '"Name": ?"tool"' >/dev/null
+    done
+    on 1 "grep -F docker.sock//deleted /proc/\$(docker inspect -f '{{.State.Pid}}' $task)/mountinfo
+        docker --host unix:///run/mure/docker.sock service rm tool"
+
+    step 'a saved ruleset loads at boot, and the agent replaces its outdated rules'
+    await 1 'nft list tables' 'table ip mure_ports'
+    on 1 'nft add table inet saved
+        { echo flush ruleset; nft list table inet saved; nft list ruleset | sed -n "/^table [a-z]* mure/,/^}/p"; } >/etc/nftables.conf
+        systemctl enable nftables
+        mure service update --quiet --force --update-monitor 1s --publish-add 8009:80 peer1'
+    shut_down 1
+    boot 1
+    on 1 'systemctl is-active nftables; nft list table inet saved'
+    await_peer 1 1
+    await 1 'nft list set inet mure_ports open; mure explain' 'tcp \. 8009' 'no problems found'
+}

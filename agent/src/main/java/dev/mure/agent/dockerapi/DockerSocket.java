@@ -1,5 +1,6 @@
 package dev.mure.agent.dockerapi;
 
+import com.google.common.collect.Iterables;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
@@ -8,14 +9,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The listening socket at which a node serves Docker's API. Containers mount the file's inode, not its path, so the
- * socket must outlive the agent: systemd holds it for the packaged unit, and a {@link SocketHolder} otherwise.
+ * socket must outlive the agent: a {@link SocketHolder} keeps it open once a container has it. If systemd has
+ * bound a new socket since, the agent serves both.
  */
 public final class DockerSocket {
 
@@ -34,12 +37,21 @@ public final class DockerSocket {
     private final Path path;
     /** Open until the process exits. */
     private final Socket socket;
+    /** The earlier sockets at this path, which running containers may have mounted. */
+    private final List<Socket> replaced = new ArrayList<>();
     private boolean hasHolder;
 
-    private DockerSocket(Path path, Socket socket, boolean hasHolder) {
+    /** @param held the sockets that were taken from holders, which may include the current one */
+    private DockerSocket(Path path, Socket socket, List<Socket> held) throws IOException {
         this.path = path;
         this.socket = socket;
-        this.hasHolder = hasHolder;
+        for (Socket other : held) {
+            if (SocketHolder.identityOf(other).equals(SocketHolder.identityOf(socket))) {
+                hasHolder = true;
+            } else {
+                replaced.add(other);
+            }
+        }
     }
 
     /**
@@ -53,19 +65,28 @@ public final class DockerSocket {
             throw new IOException("epoll is unavailable: " + Epoll.unavailabilityCause().getMessage());
         }
         if (isFromSystemd(environment)) {
-            Socket inherited = new Socket(FIRST_SYSTEMD_DESCRIPTOR);
-            DomainSocketAddress address = inherited.localDomainSocketAddress();
-            if (address == null || !address.path().startsWith("/")) {
-                throw new IOException("the socket of the agent's unit has to be a file");
-            }
-            return new DockerSocket(Path.of(address.path()), inherited, true);
+            return inherit(new Socket(FIRST_SYSTEMD_DESCRIPTOR));
         }
         Path path = directory.resolve(FILE_NAME);
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
             throw new IOException("the path of " + path + " is longer than " + MAX_PATH_BYTES + " characters");
         }
-        Optional<Socket> adopted = SocketHolder.adopt(path);
-        return new DockerSocket(path, adopted.isPresent() ? adopted.get() : bind(path), adopted.isPresent());
+        List<Socket> held = SocketHolder.adopt(path);
+        for (Socket candidate : held) {
+            if (SocketHolder.isBoundTo(path, candidate)) {
+                return new DockerSocket(path, candidate, held);
+            }
+        }
+        return new DockerSocket(path, bind(path), held);
+    }
+
+    static DockerSocket inherit(Socket inherited) throws IOException {
+        DomainSocketAddress address = inherited.localDomainSocketAddress();
+        if (address == null || !address.path().startsWith("/")) {
+            throw new IOException("the socket of the agent's unit has to be a file");
+        }
+        Path path = Path.of(address.path());
+        return new DockerSocket(path, inherited, SocketHolder.adopt(path));
     }
 
     /** True if systemd passed a socket to this process. */
@@ -108,11 +129,15 @@ public final class DockerSocket {
     }
 
     /**
-     * Returns an unregistered channel on a duplicate of the descriptor. Closing the channel leaves the socket and its
-     * file intact.
+     * Returns unregistered channels on duplicates of the descriptors. Closing a channel leaves its socket and the file
+     * intact.
      */
-    EpollServerDomainSocketChannel newListener() throws IOException {
-        FileDescriptors.setNonBlocking(socket.intValue());
-        return new EpollServerDomainSocketChannel(FileDescriptors.duplicate(socket.intValue()));
+    List<EpollServerDomainSocketChannel> newListeners() throws IOException {
+        List<EpollServerDomainSocketChannel> listeners = new ArrayList<>();
+        for (Socket listening : Iterables.concat(List.of(socket), replaced)) {
+            FileDescriptors.setNonBlocking(listening.intValue());
+            listeners.add(new EpollServerDomainSocketChannel(FileDescriptors.duplicate(listening.intValue())));
+        }
+        return listeners;
     }
 }

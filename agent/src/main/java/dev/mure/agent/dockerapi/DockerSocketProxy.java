@@ -48,7 +48,7 @@ public final class DockerSocketProxy implements AutoCloseable {
     private final Set<ClientConnection> clients = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1,
             new DefaultThreadFactory("docker-socket", true), EpollIoHandler.newFactory());
-    private Optional<EpollServerDomainSocketChannel> listener = Optional.empty();
+    private List<EpollServerDomainSocketChannel> listeners = List.of();
 
     /**
      * Creates a proxy that does not accept clients yet.
@@ -77,20 +77,19 @@ public final class DockerSocketProxy implements AutoCloseable {
             OverlayNetworks overlays, UsedVolumeLookup usedVolumes) {
         LocalNode node = new LocalNode(dataDir, nodeId, nodeName, address, managers);
         engine.ifPresent(this::copyPermissions);
-        EpollServerDomainSocketChannel channel;
         try {
-            channel = socket.newListener();
+            listeners = socket.newListeners();
         } catch (IOException e) {
             log.warn("Cannot listen on Docker socket {}: {}", socket.path(), e.getMessage());
             return;
         }
-        channel.config().setAutoRead(false);
-        channel.pipeline()
-                .addLast(new Acceptor(
-                        new Backends(loop, Backend.engine(loop, engine), node, overlays, usedVolumes, timeouts)));
-        loop.register(channel).syncUninterruptibly();
-        channel.config().setAutoRead(true);
-        listener = Optional.of(channel);
+        Backends backends = new Backends(loop, Backend.engine(loop, engine), node, overlays, usedVolumes, timeouts);
+        for (EpollServerDomainSocketChannel channel : listeners) {
+            channel.config().setAutoRead(false);
+            channel.pipeline().addLast(new Acceptor(backends));
+            loop.register(channel).syncUninterruptibly();
+            channel.config().setAutoRead(true);
+        }
         log.info("Serving Docker's API at {}", socket.path());
     }
 
@@ -165,7 +164,7 @@ public final class DockerSocketProxy implements AutoCloseable {
      */
     @Override
     public void close() {
-        listener.ifPresent(channel -> channel.close().awaitUninterruptibly());
+        listeners.forEach(channel -> channel.close().awaitUninterruptibly());
         clients.forEach(ClientConnection::shutDown);
     }
 

@@ -6,13 +6,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A shell process that holds the listening socket open between two manually started agents. Needed because a socket
+ * A shell process that holds the listening socket open between two agents. Needed because a socket
  * file cannot be bound a second time, and running containers have mounted that file.
  */
 final class SocketHolder {
@@ -21,9 +23,10 @@ final class SocketHolder {
 
     /** The socket's descriptor in the holder process. */
     private static final int DESCRIPTOR = 3;
-    /** Ignores the signals of the agent's terminal, and exits once the file is removed or replaced. */
+    /** Ignores the signals of the agent's terminal. Exits once the file is removed, or is replaced and mounted nowhere. */
     private static final String SCRIPT = "trap '' HUP INT QUIT; exec 3<&0 </dev/null; inode=$(ls -di -- \"$0\");"
-            + " while [ -S \"$0\" ] && [ \"$(ls -di -- \"$0\")\" = \"$inode\" ]; do sleep 60; done";
+            + " while [ -S \"$0\" ] && { [ \"$(ls -di -- \"$0\")\" = \"$inode\" ]"
+            + " || grep -qsF \"/${0##*/}//deleted \" /proc/[0-9]*/mountinfo; }; do sleep 60; done";
     private static final String OWNER_ATTRIBUTE = "unix:uid";
 
     private SocketHolder() {}
@@ -35,26 +38,32 @@ final class SocketHolder {
     }
 
     /**
-     * Takes over the socket from an earlier agent's holder. A command line can be forged, so a socket is adopted only
-     * if this user created it and it is bound to the file.
+     * Takes over the sockets of earlier agents' holders. A command line can be forged, so a socket is adopted only if
+     * this user created it and bound it to the path.
      */
-    static Optional<Socket> adopt(Path path) {
+    static List<Socket> adopt(Path path) {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            return Optional.empty();
+            return List.of();
         }
+        Map<Path, Socket> sockets = new HashMap<>();
         for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(process -> isHolderOf(path, process))
                 .toList()) {
             try {
                 Optional<Socket> socket = copySocket(candidate, path);
-                if (socket.isPresent()) {
-                    return socket;
+                if (socket.isPresent() && sockets.putIfAbsent(identityOf(socket.get()), socket.get()) != null) {
+                    socket.get().close();
                 }
             } catch (IOException e) {
                 log.warn("Cannot take {} from process {}; recreate the containers that mount it: {}", path,
                         candidate.pid(), e.getMessage());
             }
         }
-        return Optional.empty();
+        return List.copyOf(sockets.values());
+    }
+
+    /** Returns a value that is equal for all descriptors of one socket. */
+    static Path identityOf(Socket socket) throws IOException {
+        return Files.readSymbolicLink(Path.of("/proc/self/fd/" + socket.intValue()));
     }
 
     private static boolean isHolderOf(Path path, ProcessHandle process) {
@@ -73,7 +82,7 @@ final class SocketHolder {
         boolean verified = false;
         try {
             verified = user.equals(Files.getAttribute(Path.of("/proc/self/fd/" + socket.intValue()), OWNER_ATTRIBUTE))
-                    && isBoundTo(path, socket);
+                    && new DomainSocketAddress(path.toFile()).equals(socket.localDomainSocketAddress());
             return verified ? Optional.of(socket) : Optional.empty();
         } finally {
             if (!verified) {
@@ -84,9 +93,9 @@ final class SocketHolder {
 
     /**
      * Verifies the inode by connecting through the file. The kernel reports to a client which process last called
-     * {@code listen}, and this process has called it on no other socket.
+     * {@code listen}, so only the first result that is true means anything.
      */
-    private static boolean isBoundTo(Path path, Socket socket) throws IOException {
+    static boolean isBoundTo(Path path, Socket socket) throws IOException {
         socket.listen(DockerSocket.BACKLOG);
         Socket probe = Socket.newSocketDomain();
         try {

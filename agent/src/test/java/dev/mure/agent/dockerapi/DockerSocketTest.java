@@ -3,11 +3,16 @@ package dev.mure.agent.dockerapi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -19,9 +24,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the handover of the socket between manually started agents, with a real holder process. */
+/** Tests the handover of the socket between agents, with a real holder process. */
+@Timeout(60)
 class DockerSocketTest {
 
     private static final int NOBODY_UID = 65_534;
@@ -61,9 +68,9 @@ class DockerSocketTest {
     void nextAgentAdoptsTheSameFile() throws IOException {
         Object inode = Files.getAttribute(path, "unix:ino");
         assertThat(Files.getAttribute(DockerSocket.open(directory, Map.of()).path(), "unix:ino")).isEqualTo(inode);
-        Optional<Socket> adopted = SocketHolder.adopt(path);
-        assertThat(adopted).isPresent();
-        adopted.get().close();
+        List<Socket> adopted = SocketHolder.adopt(path);
+        assertThat(adopted).hasSize(1);
+        adopted.getFirst().close();
     }
 
     @Test
@@ -79,7 +86,29 @@ class DockerSocketTest {
         try (ServerSocketChannel other = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             other.bind(UnixDomainSocketAddress.of(path));
         }
-        assertThat(SocketHolder.adopt(path)).isEmpty();
+        assertThat(SocketHolder.isBoundTo(path, SocketHolder.adopt(path).getFirst())).isFalse();
+    }
+
+    /** A hard link stands for a container's mount: both refer to the file's inode. */
+    @Test
+    void servesTheMountedSocketAfterSystemdHasBoundANewOne() throws Exception {
+        Path mounted = Files.createLink(directory.resolve("mounted"), path);
+        Files.delete(path);
+        Socket ofSystemd = Socket.newSocketDomain();
+        ofSystemd.bind(new DomainSocketAddress(path.toFile()));
+        ofSystemd.listen(1);
+
+        try (DockerSocketProxy proxy =
+                new DockerSocketProxy(DockerSocket.inherit(ofSystemd), Optional.empty(), directory)) {
+            proxy.start("n1", "n1", () -> "", List::of, new OverlayNetworks((id, _) -> id), names -> names);
+            for (Path socket : List.of(mounted, path)) {
+                try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+                    client.write(StandardCharsets.UTF_8.encode("GET /_ping HTTP/1.1\r\nHost: docker\r\n\r\n"));
+                    assertThat(new BufferedReader(Channels.newReader(client, StandardCharsets.UTF_8)).readLine())
+                            .startsWith("HTTP/1.1 ");
+                }
+            }
+        }
     }
 
     @Test

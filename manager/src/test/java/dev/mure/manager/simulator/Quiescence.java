@@ -135,7 +135,7 @@ final class Quiescence {
     private static boolean waitsForWriter(ClusterState state, Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY
                 && state.tasksOnNode(task.getNodeId()).stream()
-                        .filter(other -> TaskStates.isRunning(other)
+                        .filter(other -> TaskStates.isRunning(other) && state.service(other.getServiceId()).isPresent()
                                 && !other.getServiceId().equals(task.getServiceId()))
                         .anyMatch(other -> (ObservedMounts.isExclusive(state, task)
                                 || ObservedMounts.isExclusive(state, other)) && SimulatedRemovals

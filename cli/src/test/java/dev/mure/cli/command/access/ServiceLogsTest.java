@@ -74,14 +74,14 @@ class ServiceLogsTest extends TestWithManager {
 
     @Test
     void onlyAFailedReadExitsWithOne() {
-        ReadLogsResponse trouble = ReadLogsResponse.newBuilder().setTrouble("something is missing").build();
+        ReadLogsResponse warning = ReadLogsResponse.newBuilder().setTrouble("something is missing").build();
         ReadLogsResponse failed = ReadLogsResponse.newBuilder().setFailed(true).build();
-        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, trouble, line(FIRST, 1, "one\n")), "{}"));
+        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, warning, line(FIRST, 1, "one\n")), "{}"));
+        manager.respond("ReadLogs",
+                StubHttpManager.stream(List.of(FIRST, warning, failed, line(FIRST, 1, "one\n")), "{}"));
+
         assertThat(mure("service", "logs", "--raw", "redis"))
                 .isEqualTo(new CliRun(ExitCode.OK, "one\n", "mure: something is missing\n"));
-
-        manager.respond("ReadLogs",
-                StubHttpManager.stream(List.of(FIRST, trouble, failed, line(FIRST, 1, "one\n")), "{}"));
         assertThat(mure("service", "logs", "--raw", "redis"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "one\n", "mure: something is missing\n"));
     }

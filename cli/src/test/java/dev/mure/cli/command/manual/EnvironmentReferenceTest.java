@@ -21,7 +21,7 @@ class EnvironmentReferenceTest {
     /** Variables that Mure sets for its tasks or its own processes, or that only its tests read. */
     private static final Set<String> INTERNAL_VARIABLES = Set.of("MURE_NODE_ID", "MURE_SERVICE_NAME", "MURE_TASK_DIR",
             "MURE_TASK_ID", "MURE_TASK_SLOT", "MURE_AOT_RECORD", "MURE_ENV_", "MURE_EXEC", "MURE_FIRST_ARGS",
-            "MURE_LAB_FOLDER", "MURE_TEST_NEW_FIELD", "MURE_TEST_TOOLS");
+            "MURE_LAB_FOLDER", "MURE_TEST_NEW_FIELD", "MURE_TEST_TOOLS", "MURE_USER_LC_ALL");
 
     @Test
     void listsTheVariablesThatTheSourcesRead() throws IOException {

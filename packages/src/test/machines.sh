@@ -121,7 +121,7 @@ boot() {
             echo $$ >"/sys/fs/cgroup/$kind/$2/cgroup.procs"
         done
         exec systemd-nspawn --boot -D "$1/root$3" --register=no --keep-unit --network-bridge=mesh --link-journal=no \
-            --system-call-filter="add_key keyctl bpf" --resolv-conf=off --console=pipe --bind="$1/shared$3:/shared"' boot "$work" "$net-$1" "$1" \
+            --system-call-filter="add_key keyctl bpf pidfd_getfd" --resolv-conf=off --console=pipe --bind="$1/shared$3:/shared"' boot "$work" "$net-$1" "$1" \
         >>"$work/console$1" 2>&1 </dev/null &
     echo $! >"$work/pid$1"
     on "$1" 'systemctl is-system-running --wait || true'

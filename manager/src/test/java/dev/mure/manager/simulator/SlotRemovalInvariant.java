@@ -32,7 +32,9 @@ final class SlotRemovalInvariant {
                 after.node(task.getOnlyNodeId()).filter(found -> found.getAvailability() != Node.Availability.DRAIN);
         Invariant.STOP_HAS_REASON.check(node.filter(found -> CapacityInvariant.meetsConstraints(spec, found)).isEmpty(),
                 "a global task leaves an eligible node", task);
-        if (wasAvailable && !service.hasJob() && node.isPresent() && isBeingReleased(before, service)
+        // A move or a restore of its volume may have stopped the task in the same step.
+        if (wasAvailable && !ObservedVolumes.isFenced(after, task) && !service.hasJob() && node.isPresent()
+                && isBeingReleased(before, service)
                 && Invariants.slotOf(before, task).desiredTasks().stream().allMatch(
                         old -> CapacityInvariant.meetsConstraints(ObservedTasks.spec(before, old), node.get()))) {
             checkExcludedNode(after, service, task);

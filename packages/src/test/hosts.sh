@@ -8,10 +8,13 @@ emulate_old_cpu() {
     local java=usr/lib/mure/runtime/bin/java
     mv $java $java.native
     # With AOTMode=on, the JVM fails instead of ignoring a cache.
-    printf '#!/bin/sh\nexec qemu-x86_64 -cpu qemu64 "$0.native" -XX:AOTMode=on "$@"\n' | install /dev/stdin $java
+    printf '#!/bin/sh\nexec qemu-x86_64 -cpu qemu64 "$0.native" -XX:AOTMode=on "$@"\n' >$java
+    chmod +x $java
     ulimit -c 0
     unset MURE_JAVA_HOME MURE_HOST MURE_CONTEXT
     mure=$PWD/usr/lib/mure/bin/mure
+    [ "$("$mure" java-home)" = "$PWD/${java%/bin/java}" ] ||
+        fail "the launcher does not use the package's runtime: $(ls -l ${java%/java}; sh -x "$mure" java-home 2>&1)"
 }
 
 old_cpu() {
@@ -188,7 +191,7 @@ host_restarts() {
     await 1 'nft list tables' 'table ip mure_ports'
     on 1 'nft add table inet saved
         { echo flush ruleset; nft list table inet saved; nft list ruleset | sed -n "/^table [a-z]* mure/,/^}/p"; } >/etc/nftables.conf
-        systemctl enable nftables
+        systemctl enable nftables docker
         mure service update --quiet --force --update-monitor 1s --publish-add 8009:80 peer1'
     shut_down 1
     boot 1

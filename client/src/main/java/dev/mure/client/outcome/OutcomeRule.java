@@ -163,7 +163,12 @@ public final class OutcomeRule {
             return outcome(Result.ROLLED_BACK,
                     "service rolled back: " + (judged ? rollout.getFailure().getError() : rollout.getMessage()));
         }
-        return goal.getKind() == Kind.STABLE ? evaluateStability() : evaluateToleratedFailures("service rolled back");
+        // A global service's rollback refills its nodes outside the rollout, which may therefore complete first.
+        boolean refills = SlotCounts.isGlobal(progress) && progress.getRollout().getFailed() == 0
+                && progress.getTasksList().stream().anyMatch(SlotCounts::isStarting);
+        return goal.getKind() == Kind.STABLE || refills
+                ? evaluateStability()
+                : evaluateToleratedFailures("service rolled back");
     }
 
     /**

@@ -60,6 +60,12 @@ public final class SlotCounts {
                 && !view.getTask().getStatus().getContainer().getUnhealthy();
     }
 
+    /** True if the task is on its way to RUNNING, and has reported no obstacle. */
+    static boolean isStarting(TaskView view) {
+        return isActive(view) && view.getTask().getStatus().getError().isEmpty()
+                && view.getTask().getStatus().getState().getNumber() < TaskState.TASK_STATE_RUNNING_VALUE;
+    }
+
     /** True if all tasks have completed, so that nothing is left to monitor. */
     public static boolean allCompleted(ServiceProgress progress) {
         return slotCount(progress) > 0 && completedCount(progress) == slotCount(progress);

@@ -7,6 +7,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateGoal;
 import dev.mure.v1.UpdateOutcome;
 import dev.mure.v1.UpdateOutcome.Result;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,20 @@ class OutcomeRuleTest {
         assertThat(OutcomeRule.decide(UpdateGoals.update(2), progress.build(), NOW))
                 .extracting(UpdateOutcome::getResult, UpdateOutcome::getDegraded, UpdateOutcome::getReason)
                 .containsExactly(Result.SUCCEEDED, true, "service updated, but no node has room for web.3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TASK_STATE_PENDING, '', PENDING", "TASK_STATE_STARTING, '', PENDING",
+        "TASK_STATE_PENDING, no suitable node, SUCCEEDED", "TASK_STATE_RUNNING, '', SUCCEEDED"})
+    void aRollbackWaitsForTheNodesThatItRefills(TaskState state, String error, Result result) {
+        ServiceProgress.Builder progress = service("90");
+        progress.getTasksBuilder(1).getTaskBuilder().getStatusBuilder().setState(state).setError(error);
+        progress.getServiceBuilder().setDesiredTasks(2).getSpecBuilder().getGlobalBuilder();
+        progress.getServiceBuilder().getRolloutBuilder().setToRevision(2)
+                .setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        UpdateGoal goal = UpdateGoal.newBuilder().setKind(UpdateGoal.Kind.ROLLBACK).build();
+
+        assertThat(OutcomeRule.decide(goal, progress.build(), NOW).getResult()).isEqualTo(result);
     }
 
     @Test
